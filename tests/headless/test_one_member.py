@@ -131,7 +131,9 @@ def test_a_data_directory_is_refused_for_another_state_or_cluster(
     refused = run(new_cluster, *own_key, "--state", "todo")
     assert refused.code == ExitCode.FAILED
     assert 'the app "Coordination", but this program is "TodoState"' in refused.error
-    refused = run(new_cluster, "--key", "f" * 32, "--data", stopped)
+    other_key = new_cluster.directory / "other.key"
+    other_key.write_text("f" * 32)
+    refused = run(new_cluster, "--key-file", other_key, "--data", stopped)
     assert refused.code == ExitCode.FAILED
     assert "a member of another cluster" in refused.error
 

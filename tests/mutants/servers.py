@@ -463,7 +463,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "an error names the key file that is missing",
         "test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place",
-        "node/cli/options.py",
+        "node/cli/subcommand.py",
         "cannot be read: {error.strerror}",
         "cannot be read: {error}",
     ),

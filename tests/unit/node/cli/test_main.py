@@ -94,7 +94,7 @@ def test_a_command_names_the_package_that_it_lacks(
     assert "needs the package wraft-wings, which is not installed" in capsys.readouterr().err
 
 
-OF_MEMBERS = {"aiortc", "importlib.metadata", "rich", "sqlite3", "wraft.core.consensus.raft"}
+OF_MEMBERS = {"aiortc", "importlib.metadata", "sqlite3", "wraft.core.consensus.raft"}
 
 
 @pytest.mark.parametrize(

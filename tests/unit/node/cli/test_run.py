@@ -8,12 +8,15 @@ from wraft.cli import main
 from wraft.node.errors import ExitCode
 from wraft.node.process import log
 
-KEY = ("--key", "f" * 32)
+KEY = ("--key-file", "cluster.key")
 STATE = ("--state", "coordination")
 
 
 @pytest.fixture(autouse=True)
-def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+def clean_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("cluster.key").write_text("f" * 32)
+    Path("invalid.key").write_text("hello")
     monkeypatch.delenv("WRAFT_KEY", raising=False)
     monkeypatch.delenv("WRAFT_INTRODUCER", raising=False)
     monkeypatch.setattr(log, "configure", lambda *_, **__: None)  # it changes the root logger
@@ -23,7 +26,7 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     "options, code, message",
     [
         ([*KEY, "--state", "unknown"], ExitCode.FAILED, "no State has the name"),
-        (["--key", "hello", *STATE], ExitCode.USAGE, "the cluster key is invalid"),
+        (["--key-file", "invalid.key", *STATE], ExitCode.USAGE, "the cluster key is invalid"),
         ([*STATE], ExitCode.USAGE, "no cluster key: give"),
         ([*KEY], ExitCode.USAGE, "no state: give"),
         ([*KEY, *STATE], ExitCode.USAGE, "no way to other members: give --join"),

@@ -2,21 +2,20 @@
 
 from typing import Any
 
-from rich.console import Console
-
 from tests.unit.statuses import make_status
 from wraft.core import PeerStatus
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
-from wraft.node.cli.status_table import report_table
+from wraft.node.cli.status import format_report
 from wraft.node.member.requests import Report
 from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 
 def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
+    status = make_status(**(changes or {}))
     report: dict[str, Any] = {
-        "status": make_status(**(changes or {})),
-        "safety": "",
+        "status": status,
+        "safety": describe_fault_tolerance(status).sentence,
         "cluster_name": "1" * 16,
         "state": "m:S",
         "pid": 7,
@@ -24,10 +23,7 @@ def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
         "links": {"b": PeerStats(PeerState.CONNECTED, 0, 0.0123)},
         "storage_bytes": 2048,
     }
-    console = Console(width=120)
-    with console.capture() as capture:
-        console.print(report_table(Report(**{**report, **fields})))
-    return capture.get()
+    return format_report(Report(**{**report, **fields}))
 
 
 def row(text: str, first: str) -> list[str]:

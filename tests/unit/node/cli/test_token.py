@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.processes import wraft
-from wraft.node.cli import options
+from wraft.node.cli import subcommand
 from wraft.node.errors import ExitCode
 from wraft.transport.common.client_token import ClientToken, new_token
 
@@ -55,7 +55,7 @@ def test_with_both_variables_the_token_is_used_where_it_can_be(
         used.append(credential)
         raise ValueError("enough")
 
-    monkeypatch.setattr(options, "connector", connector)
+    monkeypatch.setattr(subcommand, "connector", connector)
     monkeypatch.setenv("WRAFT_KEY", KEY)
     monkeypatch.setenv("WRAFT_TOKEN", TOKEN)
     wraft(*arguments.split(), *SERVER)

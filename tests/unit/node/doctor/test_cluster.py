@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.node.doctor.diagnosis import check_cluster, check_versions
+from wraft.node.doctor.finding import check_cluster, check_versions
 from wraft.node.member.requests import Report
 
 
@@ -38,7 +38,7 @@ def report(**changes: Any) -> Report:
             "Run `wraft doctor` at b",
         ),
         ({"leader": None}, "Wait a few seconds"),
-        ({"other_clusters": {"d": OtherCluster("x", 3, 1)}}, "`wraft status` says"),
+        ({"other_clusters": {"d": OtherCluster("x", 3, 1)}}, "Decide which cluster to keep"),
     ],
 )
 def test_an_incomplete_cluster_is_a_problem(changes: dict[str, Any], advice: str) -> None:

@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
 from wraft.node.doctor.diagnosis import examine_running
-from wraft.node.process import writable
+from wraft.node.process import member_process
 
 pytestmark = pytest.mark.real_clock
 
@@ -15,10 +15,10 @@ pytestmark = pytest.mark.real_clock
 async def test_it_waits_until_there_is_space(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(writable, "INTERVAL", 0.01)
+    monkeypatch.setattr(member_process, "DISK_INTERVAL", 0.01)
     with small_disk(tmp_path / "disk", 2 * 2**20) as disk:
         ballast = occupy(disk)
-        waiting = asyncio.create_task(writable.wait_until_writable(disk))
+        waiting = asyncio.create_task(member_process.wait_until_writable(disk))
         await asyncio.sleep(0.1)
         assert not waiting.done()
         findings = await asyncio.to_thread(lambda: list(examine_running(disk)))

@@ -30,14 +30,16 @@ GROUPS: Final = {
         "state": Command("node.cli.state:state", "print the replicated state as JSON"),
     },
     "cluster": {
-        "new": Command("node.cli.new:run", "create the cluster key of a new cluster"),
+        "new": Command("node.cli.credentials:new", "create the cluster key of a new cluster"),
         "run": Command("node.cli.run:run", "run a member until SIGTERM or Ctrl-C"),
-        "init": Command("node.cli.init:run", "initialize the cluster once its members run"),
+        "init": Command("node.cli.admin:init", "initialize the cluster once its members run"),
         "wait": Command("node.cli.status:wait", "wait until the cluster is complete"),
-        "members": Command("node.cli.members:members", "list or change the members"),
-        "token": Command("node.cli.token:run", "create, list or revoke the tokens of clients"),
-        "transfer": Command("node.cli.members:transfer", "make another voter the leader"),
-        "snapshot": Command("node.cli.members:snapshot", "compact the journal now"),
+        "members": Command("node.cli.admin:members", "list or change the members"),
+        "token": Command(
+            "node.cli.credentials:token", "create, list or revoke the tokens of clients"
+        ),
+        "transfer": Command("node.cli.admin:transfer", "make another voter the leader"),
+        "snapshot": Command("node.cli.admin:snapshot", "compact the journal now"),
     },
     "recovery": {
         "doctor": Command("node.cli.doctor:doctor", "look for faults, and say what to do"),

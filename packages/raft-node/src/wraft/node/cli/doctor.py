@@ -8,15 +8,15 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from wraft.node.cli import run as run_command
-from wraft.node.cli.options import (
+from wraft.node.cli.run import read_network
+from wraft.node.cli.subcommand import (
     DATA_VARIABLE,
-    InvalidArgument,
+    KEY_VARIABLE,
     cluster_keys,
+    subcommand,
     write_json,
     write_line,
 )
-from wraft.node.cli.run import read_network
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.doctor.diagnosis import examine_running, examine_stopped, is_running
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import examine_introducers
@@ -65,12 +65,8 @@ def _examine(options: argparse.Namespace) -> Iterator[Finding]:
 
 
 def _given_keys(options: argparse.Namespace) -> tuple[str, ...]:
-    try:
-        return cluster_keys(options.key, options.key_file)
-    except InvalidArgument:
-        if options.key is None and options.key_file is None:
-            return ()
-        raise
+    has_key = options.key_file is not None or os.environ.get(KEY_VARIABLE)
+    return cluster_keys(options.key_file) if has_key else ()
 
 
 def _heading(finding: Finding, earlier: Sequence[Finding]) -> str:

@@ -23,15 +23,15 @@ import msgspec
 
 from wraft.core import MsgpackDecoder, OperationRefused
 from wraft.core.journal.forcing import Survivor, force_new_cluster, has_more_than, log_end, survey
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     InvalidArgument,
     add_data_option,
     add_json_option,
     data_directory,
+    subcommand,
     write_json,
     write_line,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.data_directory import APPLYING, DataDirectory, Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.service.control_socket import describe_user

@@ -15,8 +15,7 @@ from typing import Any, Final
 
 from wraft.coordination import Cluster, LockLost
 from wraft.core import NoLeader, OutcomeUnknown
-from wraft.node.cli.options import add_request_options, make_client, seconds
-from wraft.node.cli.subcommand import subcommand
+from wraft.node.cli.subcommand import add_request_options, make_client, seconds, subcommand
 from wraft.node.errors import ExitCode, RequestFailed
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from wraft.core import Config
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     INTRODUCER_VARIABLE,
     KEY_VARIABLE,
     InvalidArgument,
@@ -18,8 +18,8 @@ from wraft.node.cli.options import (
     add_data_option,
     cluster_keys,
     data_directory,
+    subcommand,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.data_directory import read_identity
 from wraft.node.errors import ExitCode
 from wraft.node.member.network import DEFAULT_LISTEN, Network
@@ -35,16 +35,11 @@ from wraft.transport.webrtc.signalling import is_introducer_address
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `run`."""
     parser.add_argument(
-        "--key",
-        metavar="LINK",
-        help="any member's link, or the cluster key; - reads it from standard input. Other users "
-        f"of this machine can see arguments: prefer --key-file or {KEY_VARIABLE}",
-    )
-    parser.add_argument(
         "--key-file",
         type=Path,
         metavar="FILE",
-        help="a file with the link or key; two while the key is rotated",
+        help="a file with the cluster key or any member's link; two while the key is rotated "
+        f"(default: ${KEY_VARIABLE})",
     )
     parser.add_argument(
         "--state",
@@ -170,7 +165,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     settings = Settings(
         state=load_state(state_name),
         state_name=state_name,
-        cluster_key="\n".join(cluster_keys(options.key, options.key_file)),
+        cluster_key="\n".join(cluster_keys(options.key_file)),
         network=read_network(options),
         data_directory=directory,
         name=options.name,

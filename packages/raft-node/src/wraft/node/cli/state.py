@@ -7,14 +7,14 @@ import sys
 
 import msgspec
 
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     InvalidArgument,
     add_local_option,
     add_request_options,
     find_member,
+    subcommand,
     write_json,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
 from wraft.node.member.requests import GetState, Propose

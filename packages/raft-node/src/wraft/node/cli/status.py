@@ -4,26 +4,32 @@ from __future__ import annotations
 
 import argparse
 import time
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
 from typing import Final
 
-from wraft.core import Status
+from wraft.core import NodeId, Role, Status, is_keeper
+from wraft.core.checks import printable
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     add_member_options,
     add_request_options,
     data_directory,
     find_member,
+    format_table,
+    subcommand,
     write_json,
     write_line,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
+from wraft.node.doctor.finding import examine_report
 from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.member.network import describe_keeper
 from wraft.node.member.requests import GetStatus, Report
 from wraft.node.service.control_socket import LocalConnector
 from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _POLL_INTERVAL: Final = 0.1
 _SHORTEST_CHECK: Final = 2.0
@@ -49,9 +55,7 @@ def status(options: argparse.Namespace) -> ExitCode:
     if options.json:
         write_json(report)
     else:
-        from wraft.node.cli.status_table import print_report  # noqa: PLC0415  rich loads slowly
-
-        print_report(report)
+        write_line(format_report(report))
     return _exit_code(report)
 
 
@@ -118,13 +122,7 @@ def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
 
 
 def _why_incomplete(report: Report) -> str:
-    status = report.status
-    if not status.settled:
-        return "The members are changing."
-    if status.comparison.corrupt_members:
-        return f"Corruption: {status.comparison.mismatch}."
-    problems = (f"{peer}: {problem}" for peer, problem in status.incompatible.items())
-    return "\n".join((report.safety, *problems, *_keeper_problems(report)))
+    return "\n".join(_summary(report)) if report.status.settled else "The members are changing."
 
 
 def is_complete(status: Status) -> bool:
@@ -140,3 +138,120 @@ def is_complete(status: Status) -> bool:
         and not status.lagging_members
         and not status.comparison.corrupt_members
     )
+
+
+# --- the output of status -------------------------------------------------------------------------
+
+
+def format_report(report: Report) -> str:
+    """Return the fault tolerance, what to do, the facts about this member, and all members."""
+    tables = (*format_table(_facts(report)), *format_table(_members(report)))
+    return "\n".join((*_summary(report), *tables))
+
+
+def _summary(report: Report) -> Iterator[str]:
+    """Say how the cluster is, and give the advice that `wraft doctor` has for each problem."""
+    yield report.safety
+    for one in examine_report(report):
+        # A member that has stopped no longer knows how its cluster is.
+        if one.is_problem and (report.status.problem is None or one.subject != "cluster"):
+            yield printable(one.advice if one.text == report.safety else f"{one.text} {one.advice}")
+
+
+def _facts(report: Report) -> list[tuple[str, str]]:
+    status = report.status
+    role = str(status.role).replace("_", "-")
+    uptime = _duration(report.uptime)
+    facts = [
+        ("member", f"{status.node_id} ({role}), process {report.pid}, up {uptime}"),
+        ("cluster name", report.cluster_name),
+        ("state", report.state),
+        ("term", _term(status)),
+        ("leader", status.leader or "none"),
+        ("entries", _entries(status)),
+        ("snapshot", f"up to {status.snapshot_index}" if status.snapshot_index else "none"),
+        ("quota", str(status.quota)),
+        ("storage", _size(report.storage_bytes)),
+    ]
+    facts.extend(("introducer", _introducer(one)) for one in report.introducers)
+    facts.extend(("keeper", describe_keeper(one)) for one in report.keepers)
+    if status.problem is not None:
+        facts.append(("problem", status.problem))
+    if status.state_problem is not None:
+        facts.append(("outdated", f"answers no reads: {status.state_problem}"))
+    if any(status.state_versions.values()):
+        facts.append(("versions", _versions(status)))
+    if status.transfer is not None:
+        facts.append(("transfer", f"to {status.transfer}"))
+    if not status.settled:
+        facts.append(("members", "changing"))
+    return facts
+
+
+def _members(report: Report) -> Iterator[tuple[str, ...]]:
+    status = report.status
+    yield "member", "role", "link", "round trip", "log" if status.role is Role.LEADER else ""
+    members = roles(status)
+    for node_id in sorted({*report.links, status.node_id}):
+        members.setdefault(node_id, "not a member")
+    for node_id, role in members.items():
+        progress = status.progress.get(node_id)
+        log = "" if progress is None else f"{progress.match_index} ({progress.state})"
+        yield node_id, role, *_link(report, node_id), log
+
+
+def roles(status: Status) -> dict[NodeId, str]:
+    """Return the role of each member in the configuration, voters first."""
+    found = {node_id: "keeper" if is_keeper(node_id) else "voter" for node_id in status.voters}
+    found |= {node_id: "leaving" for node_id in status.outgoing if node_id not in found}
+    found |= {node_id: "learner" for node_id in status.learners if node_id not in found}
+    if status.leader in found:
+        found[status.leader] = "leader"
+    return found
+
+
+def _link(report: Report, node_id: NodeId) -> tuple[str, str]:
+    if node_id == report.status.node_id:
+        return "this member", ""
+    link = report.links.get(node_id)
+    if link is None:
+        return ("connected" if node_id in report.status.connected else "not connected"), ""
+    round_trip = "" if link.round_trip is None else f"{link.round_trip * 1000:.1f} ms"
+    return str(link.state), round_trip
+
+
+def _versions(status: Status) -> str:
+    """Return the version in use, and the members that support another one."""
+    used = status.state_version
+    others = [f"{member} has {of}" for member, of in status.state_versions.items() if of != used]
+    return ", ".join((f"{used} is used", *others))
+
+
+def _entries(status: Status) -> str:
+    return (
+        f"{status.last_log_index} in the log, {status.commit_index} committed, "
+        f"{status.applied_index} applied"
+    )
+
+
+def _term(status: Status) -> str:
+    return str(status.term) + (f", generation {status.generation}" if status.generation else "")
+
+
+def _introducer(one: IntroducerStatus) -> str:
+    state = "connected" if one.state is IntroducerState.JOINED else str(one.state)
+    return f"{one.address}: {state}"
+
+
+def _duration(seconds: float) -> str:
+    minutes, rest = divmod(int(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    if hours:
+        return f"{hours} h {minutes} min"
+    return f"{minutes} min {rest} s" if minutes else f"{rest} s"
+
+
+def _size(count: int) -> str:
+    if count < 1024:
+        return f"{count} bytes"
+    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"

@@ -11,7 +11,7 @@ import msgspec
 from wraft.coordination import Cluster, Entry
 from wraft.coordination.remote import GetEntry, GetRevision
 from wraft.core import NoLeader
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     REQUEST_TIMEOUT,
     InvalidArgument,
     add_local_option,
@@ -19,10 +19,10 @@ from wraft.node.cli.options import (
     add_request_options,
     make_client,
     seconds,
+    subcommand,
     write_json,
     write_line,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.errors import ExitCode
 
 

@@ -1,8 +1,19 @@
-"""What a check has found."""
+"""Findings, and the advice about a running member that `wraft doctor` and `wraft status` give."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
+
 import msgspec
+
+from wraft.core import NodeId, Status, is_keeper
+from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
+from wraft.node.data_directory import FIRST_CORRUPT
+from wraft.node.member.network import describe_keeper
+from wraft.node.member.requests import Report
+from wraft.node.stuck_entry import skip_advice
+from wraft.transport.keeper import KeeperInfo
+from wraft.transport.webrtc import IntroducerStatus
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -32,3 +43,169 @@ class StepFailed(Exception):
     def __init__(self, step: str, text: str, advice: str) -> None:
         super().__init__(text)
         self.finding = Finding(step, text, advice)
+
+
+def examine_report(report: Report) -> Iterator[Finding]:
+    """Check all that a running member knows about its cluster."""
+    yield check_cluster(report)
+    yield check_versions(report)
+    yield check_states(report.status)
+    yield from check_size(report.status)
+    yield from check_keepers(report.keepers, report.status)
+    yield from check_introducers(report.introducers)
+
+
+def _advice_without_majority(status: Status) -> str:
+    """Say what to do if a majority of the voters is gone. Empty: it is not, or they are keepers."""
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if status.keepers or status.leader is not None or 2 * len(lost) <= len(status.voters):
+        return ""
+    return (
+        f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
+        "and run `wraft force-new-cluster`. If they run with a new cluster key, add it to this "
+        "member's key file."
+    )
+
+
+def check_cluster(report: Report) -> Finding:
+    """Say whether the cluster is complete, and whether a member may fail."""
+    status = report.status
+    level, sentence = describe_fault_tolerance(status)
+    if status.other_clusters:
+        return _describe_other_clusters(status)
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if advice := _advice_without_majority(status) or _advice_for_missing(status, report.keepers):
+        pass
+    elif status.awaits_voters:
+        advice = "Start the other members. To go on with one voter, run `wraft members target 1`."
+    elif status.lagging_members:
+        advice = f"Check the disk and the load of {', '.join(status.lagging_members)}."
+    elif lost:
+        advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
+    elif level is Level.SAFE or (status.leader and (status.keepers or status.target_size == 1)):
+        advice = ""
+    elif status.leader is None and status.state_problem is not None:
+        advice = "Start a voter with a program that can apply the log, or see below."
+    elif status.leader is None and status.voters:
+        advice = "Wait a few seconds for an election, and look again."
+    elif status.peers_in_cluster:
+        advice = f"Run `wraft doctor` at {status.peers_in_cluster[0]}: it is in the cluster."
+    elif not status.term:
+        advice = "Start the other members. If there has never been a cluster, run `wraft init`."
+    else:
+        advice = "Start the other members."
+    return Finding("cluster", sentence, advice)
+
+
+def _describe_other_clusters(status: Status) -> Finding:
+    seen: dict[str, list[NodeId]] = {}
+    for peer, other in status.other_clusters.items():
+        seen.setdefault(other.cluster, []).append(peer)
+    text = (
+        f"{len(seen) + 1} clusters have this key, and ignore each other. This one, "
+        f"{status.cluster}, has {len(status.voters)} voters and {status.commit_index} entries."
+    )
+    for cluster, peers in seen.items():
+        newest = max((status.other_clusters[peer] for peer in peers), key=lambda o: o.commit_index)
+        text += (
+            f" That of {', '.join(peers)}, {cluster}, has {newest.voters} voters and "
+            f"{newest.commit_index} entries."
+        )
+    return Finding(
+        "cluster",
+        text,
+        "Decide which cluster to keep. At a member of the other one, save its data with `wraft "
+        "state --local > saved.json`. Then stop all of its members, move their data directories "
+        "away, and start them again: they join as new members. The data is not merged.",
+    )
+
+
+def check_states(status: Status) -> Finding:
+    """Say whether the members have the same state."""
+    comparison = status.comparison
+    problem = comparison.problem and f"Here, {comparison.problem}."
+    if comparison.mismatch is None:
+        if problem:
+            return Finding("states", f"They are not compared. {problem}", "Correct the State.")
+        if not comparison.agreed_index:
+            return Finding("states", "This member has not yet compared its state with another.")
+        return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
+    corrupt = ", ".join(comparison.corrupt_members)
+    now = f"No reads at {corrupt} until it is repaired." if corrupt else "It was repaired."
+    return Finding(
+        "states",
+        " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, problem))),
+        "Make `apply` deterministic, change the State nowhere else, and restart each member. A "
+        f"repaired process keeps what it had in {FIRST_CORRUPT}, in its data directory.",
+    )
+
+
+def check_size(status: Status) -> Iterator[Finding]:
+    """Say whether the state has room, and whether the log is compacted."""
+    advice = "Delete data, or restart each member with a larger --quota."
+    yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
+    if status.compaction_problem is not None:
+        yield Finding(
+            "snapshot",
+            f"The log grows with each write, because {status.compaction_problem}.",
+            "Make space on the disk, or correct the State. The member tries again by itself.",
+        )
+
+
+def check_versions(report: Report) -> Finding:
+    """Say which members need an update."""
+    status = report.status
+    if status.stuck_entry:
+        return Finding("entry", str(status.state_problem), skip_advice(status.stuck_entry))
+    if status.state_problem is not None:
+        return Finding("versions", status.state_problem, "Update the program of this member.")
+    problems = status.incompatible.items()
+    if text := " ".join(f"{peer}: {problem}" for peer, problem in problems if not is_keeper(peer)):
+        return Finding("versions", text, "Update the older program.")
+    if status.outdated_members:
+        members = ", ".join(status.outdated_members)
+        return Finding("versions", f"{members} cannot apply all commands.", "Update the program.")
+    return Finding("versions", "All connected members understand each other.")
+
+
+def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:
+    """Say what a member has found out about its introducers."""
+    for one in introducers:
+        if one.problem is None:
+            yield Finding("introducer", f"{one.address} answers.")
+        else:
+            advice = "Connected members do without it."
+            yield Finding("introducer", f"{one.address}: {one.problem}", advice)
+
+
+def check_keepers(keepers: Sequence[KeeperInfo], status: Status | None) -> Iterator[Finding]:
+    """Check each keeper. `status` is None if the member does not run."""
+    for keeper in keepers:
+        advice = ""
+        if not keeper.connected:
+            advice = "Check its address, and that `wraft introducer --keep DIR` runs there."
+        elif keeper.problem:
+            advice = "Look at the log and the limits of that keeper."
+        elif status is not None and status.keepers and keeper.keeper_id not in status.keepers:
+            advice = "It has no vote. `wraft members keep` gives it one, if there is a leader."
+        yield Finding("keeper", f"{describe_keeper(keeper)} {keeper.problem or ''}".strip(), advice)
+    for peer, problem in status.incompatible.items() if status else ():
+        if is_keeper(peer):
+            yield Finding("keeper", f"{peer}: {problem}.", "Ask its operator what has happened.")
+
+
+def _advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
+    """Say what to do about keepers that vote and are not connected. Empty: there are none."""
+    lost = {*status.keepers} - {*status.connected}
+    if not lost:
+        return ""
+    if len(keepers) < len(status.keepers):
+        return "Give this member the address of each keeper, with --keeper."
+    if status.leader is not None or 2 * len(lost) < len(status.keepers):
+        return "Start the missing keeper. If it has lost its copy, run `wraft members keep`."
+    return (
+        "Start the missing keepers. If another member has ended the keeping, run both together. "
+        "If it has changed the cluster key, give this member both keys, without --keeper. "
+        "Only if the copies are lost for ever, and no other member has gone on: stop this member, "
+        "and run `wraft force-new-cluster`. Then start it, and run `wraft members keep`."
+    )

@@ -8,20 +8,7 @@ import msgspec
 
 from wraft.node.doctor.finding import Finding
 from wraft.node.member.network import Network
-from wraft.transport.webrtc import IntroducerStatus
 from wraft.transport.webrtc.signalling import address_with_token, public_address
-
-
-def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:
-    """Say what a member has found out about its introducers."""
-    for one in introducers:
-        if one.problem is None:
-            yield Finding("introducer", f"{one.address} answers.")
-        else:
-            advice = "Connected members do without it."
-            if one.code is None:  # a refusal says why
-                advice = f"`wraft doctor --introducer {one.address}` says why. {advice}"
-            yield Finding("introducer", f"{one.address}: {one.problem}", advice)
 
 
 def examine_introducers(network: Network) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ import logging
 import os
 import resource
 import signal
+import tempfile
 from contextlib import AsyncExitStack, suppress
 from functools import partial
 from math import inf
@@ -18,14 +19,15 @@ import msgspec
 from wraft.core import Config, State, Status, Superseded, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.node.data_directory import DataDirectory, read_identity
-from wraft.node.errors import ExitCode
+from wraft.node.errors import WAITS_FOR_DISK, DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.member.requests import carry_out
 from wraft.node.member.state_loader import load_state
 from wraft.node.process.log import log_event
-from wraft.node.process.writable import wait_until_writable
+from wraft.node.service.client_server import ClientServer
 from wraft.node.service.control_socket import ControlServer
+from wraft.node.service.rights import Guard
 from wraft.node.stuck_entry import skip_advice
 
 REQUEST_GRACE: Final = 2.0
@@ -256,3 +258,47 @@ def raise_file_limit(wanted: int = OPEN_FILES) -> None:
     if soft != resource.RLIM_INFINITY and soft < wanted:
         with suppress(OSError, ValueError):  # macOS has another limit besides.
             resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+
+
+# --- a disk that has refused a write: it is full, read-only, or not mounted -----------------------
+
+DISK_INTERVAL: Final = 5.0
+"""Seconds between two attempts."""
+_NEEDED: Final = 2**20
+"""Free bytes with which it is worth while to start a member again."""
+
+
+async def wait_until_writable(directory: Path) -> None:
+    """Wait until this directory takes a file of a megabyte. The first attempt is not at once.
+
+    Meanwhile, requests to the member get the reason why it does not run.
+    """
+    clients = ClientServer(_refuse)  # Without a node it sends clients away, to another member.
+    control = ControlServer(directory, clients)
+    with suppress(DataDirectoryRefused):  # The disk may not even take a socket.
+        await control.start()
+    try:
+        while True:
+            await asyncio.sleep(DISK_INTERVAL)
+            if await asyncio.to_thread(_takes_writes, directory):
+                return
+    finally:
+        await control.close(grace=0)
+
+
+async def _refuse(_request: bytes, _guard: Guard) -> object:
+    raise RequestFailed(
+        ExitCode.NOT_RUNNING,
+        WAITS_FOR_DISK,
+        "the member waits until its disk takes writes, and then starts again",
+    )
+
+
+def _takes_writes(directory: Path) -> bool:
+    try:
+        with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+            written = file.write(bytes(_NEEDED))
+            os.fsync(file.fileno())
+    except OSError:
+        return False
+    return written == _NEEDED

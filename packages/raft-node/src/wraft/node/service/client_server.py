@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from math import inf
 from time import monotonic
-from typing import Any, Final, Protocol, TypeAlias, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
@@ -49,6 +49,9 @@ from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard, Rights, session
 from wraft.node.service.tokens import Tokens
 from wraft.transport.common.client_token import Admission, Verdict
 
+if TYPE_CHECKING:
+    from wraft.transport.tcp import ClientLink
+
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
 _MAX_DENIED: Final = 4096
@@ -71,15 +74,7 @@ Handle: TypeAlias = Callable[[bytes, Guard], Awaitable[object]]
 """Checks and carries out the encoded request of a command, and returns its result."""
 
 
-class RemoteLink(Link, Protocol):
-    """The link of a client that has proved a token, or the cluster key."""
-
-    token: str
-    """The id of the token; "" for the key."""
-    host: str
-
-
-Serve: TypeAlias = Callable[[RemoteLink], "ServedClient"]
+Serve: TypeAlias = Callable[["ClientLink"], "ServedClient"]
 Admit: TypeAlias = Callable[[str], Awaitable[Admission]]
 
 
@@ -163,7 +158,7 @@ class _Gate:
             return admission
         return Admission(Verdict.UNAVAILABLE, admission.verifier)
 
-    def serve(self, link: RemoteLink) -> ServedClient:
+    def serve(self, link: ClientLink) -> ServedClient:
         """Serve a client that has proved who it is."""
         if not link.token:
             return self._serve(link, Caller("", f"the cluster key from {link.host}", ALL_RIGHTS))

@@ -1,31 +1,72 @@
-"""`wraft members`, `transfer` and `snapshot`: administration of a running cluster."""
+"""`wraft init`, `members`, `transfer` and `snapshot`: administration of a running cluster."""
 
 from __future__ import annotations
 
 import argparse
+import time
 from functools import partial
 from typing import Final
 
-from wraft.core import NodeId, Status, is_keeper
-from wraft.node.cli.options import (
+from wraft.node.cli.status import roles
+from wraft.node.cli.subcommand import (
     InvalidArgument,
     add_request_options,
     find_member,
-    write_json,
-    write_line,
+    subcommand,
+    write_result,
 )
-from wraft.node.cli.subcommand import subcommand
+from wraft.node.client.client import Connector
 from wraft.node.client.command_connection import call_member
-from wraft.node.errors import ExitCode
+from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.member.requests import (
     ChangeMembers,
     GetStatus,
+    Init,
     Keep,
     TakeSnapshot,
     Transfer,
 )
 
 CHANGE_TIMEOUT: Final = 60.0
+"""Seconds that a command waits for a change of the cluster, without `--timeout`."""
+_POLL_INTERVAL: Final = 0.1
+
+
+def add_init_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `init`."""
+    parser.epilog = (
+        "Start the members with `wraft run`, and give this command to one of them. It waits until "
+        "as many are connected as --target-size says, and refuses if one of them knows a cluster. "
+        "If --keeper is the member's only network, the keepers get the votes at once. "
+        "Never put it into a script that runs at each start."
+    )
+    add_request_options(parser, timeout=CHANGE_TIMEOUT)
+    parser.add_argument(
+        "--alone",
+        action="store_true",
+        help="do not wait for the other members: they join later. If they have a cluster already "
+        "and are out of reach, this makes a second one",
+    )
+
+
+@subcommand("init", add_init_arguments)
+def init(options: argparse.Namespace) -> ExitCode:
+    """Ask a member to found the cluster."""
+    cluster = _found(find_member(options, takes_token=False), options.timeout, alone=options.alone)
+    return write_result(options, f"Founded the cluster {cluster}.", cluster=cluster)
+
+
+def _found(member: Connector, seconds: float, *, alone: bool) -> str:
+    """Wait for the member, if it is just starting. A request that was sent is not repeated."""
+    end = time.monotonic() + seconds
+    while True:
+        try:
+            return call_member(member, Init(seconds, alone))
+        except RequestFailed as error:
+            seconds = end - time.monotonic() - _POLL_INTERVAL
+            if error.code != ExitCode.NOT_RUNNING or seconds <= 0:
+                raise
+        time.sleep(_POLL_INTERVAL)
 
 
 def add_members_arguments(parser: argparse.ArgumentParser) -> None:
@@ -70,22 +111,20 @@ def members(options: argparse.Namespace) -> ExitCode:
     """List the members, or change them."""
     member = find_member(options)
     if options.change == "list":
-        return _list(call_member(member, GetStatus()).status, as_json=options.json)
+        status = call_member(member, GetStatus()).status
+        names = ("voters", "outgoing", "learners", "tombstones", "target_size", "settled", "leader")
+        text = "\n".join(f"{node_id}  {role}" for node_id, role in roles(status).items())
+        return write_result(options, text, **{name: getattr(status, name) for name in names})
     if options.change == "keep":
         voters = call_member(member, Keep(options.timeout, options.off, options.replace))
-        if options.json:
-            write_json({"voters": voters})
-        elif options.off:
-            write_line("Done. The members vote, and the keepers connect them no more.")
+        if options.off:
+            text = "Done. The members vote, and the keepers no longer connect them."
         else:
-            write_line("Done. The keepers vote, and any member can write alone.")
-        return ExitCode.DONE
+            text = "Done. The keepers vote, and any member can write alone."
+        return write_result(options, text, voters=voters)
     index = call_member(member, _request(options))
-    if options.json:
-        write_json({"configuration_index": index})
-    else:
-        write_line(f"Done. Entry {index} has the new members.")
-    return ExitCode.DONE
+    text = f"Done. Entry {index} has the new members."
+    return write_result(options, text, configuration_index=index)
 
 
 def _request(options: argparse.Namespace) -> ChangeMembers:
@@ -107,26 +146,6 @@ def _request(options: argparse.Namespace) -> ChangeMembers:
             return ChangeMembers(timeout, target_size=options.size)
 
 
-def roles(status: Status) -> dict[NodeId, str]:
-    """Return the role of each member in the configuration, voters first."""
-    found = {node_id: "keeper" if is_keeper(node_id) else "voter" for node_id in status.voters}
-    found |= {node_id: "leaving" for node_id in status.outgoing if node_id not in found}
-    found |= {node_id: "learner" for node_id in status.learners if node_id not in found}
-    if status.leader in found:
-        found[status.leader] = "leader"
-    return found
-
-
-def _list(status: Status, *, as_json: bool) -> ExitCode:
-    if as_json:
-        names = ("voters", "outgoing", "learners", "tombstones", "target_size", "settled", "leader")
-        write_json({name: getattr(status, name) for name in names})
-    else:
-        for node_id, role in roles(status).items():
-            write_line(f"{node_id}  {role}")
-    return ExitCode.DONE
-
-
 def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `transfer`."""
     parser.add_argument(
@@ -139,19 +158,12 @@ def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
 def transfer(options: argparse.Namespace) -> ExitCode:
     """Make another voter the leader."""
     leader = call_member(find_member(options), Transfer(options.timeout, options.to))
-    if options.json:
-        write_json({"leader": leader})
-    else:
-        write_line(f"{leader} is the leader now.")
-    return ExitCode.DONE
+    return write_result(options, f"{leader} is the leader now.", leader=leader)
 
 
 @subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal by a snapshot."""
     index = call_member(find_member(options), TakeSnapshot(options.timeout))
-    if options.json:
-        write_json({"snapshot_index": index})
-    else:
-        write_line(f"Stored a snapshot of all entries up to {index}.")
-    return ExitCode.DONE
+    text = f"Stored a snapshot of all entries up to {index}."
+    return write_result(options, text, snapshot_index=index)

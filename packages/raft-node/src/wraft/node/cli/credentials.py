@@ -1,35 +1,85 @@
-"""`wraft token` creates, lists and revokes the tokens of clients."""
+"""`wraft new` creates a cluster key; `wraft token` creates, lists and revokes client tokens."""
 
 from __future__ import annotations
 
 import argparse
 import datetime as dt
+import os
 import re
 import shlex
-from typing import Final
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final, TextIO
 
-from wraft.core.checks import printable
-from wraft.node.cli.options import (
+from wraft.node.cli.subcommand import (
     InvalidArgument,
-    add_out_option,
+    add_json_option,
     add_request_options,
     find_member,
-    secret_file,
-    write_json,
-    write_line,
+    format_table,
+    subcommand,
+    write_result,
 )
-from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
 from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.rights import Rights
-from wraft.node.service.tokens import TokenInfo
 from wraft.transport.common.client_token import ClientToken
+from wraft.transport.common.cluster_key import Durability, new_key
+
+
+def add_new_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `new`."""
+    _add_out_option(parser, "--key-file")
+    add_json_option(parser)
+
+
+@subcommand("new", add_new_arguments)
+def new(options: argparse.Namespace) -> ExitCode:
+    """Create a cluster key and print it. It is stored nowhere else."""
+    key = new_key(Durability.DISK)
+    if options.out is None:
+        return write_result(options, key, cluster_key=key)
+    with _secret_file(options.out) as file:
+        file.write(f"{key}\n")
+    return ExitCode.DONE
+
+
+def _add_out_option(parser: argparse.ArgumentParser, reader: str) -> None:
+    """Add `--out FILE`, for a secret that the option `reader` reads."""
+    parser.add_argument(
+        "--out",
+        type=Path,
+        metavar="FILE",
+        help=f"write to a new file that only you can read, for {reader}",
+    )
+
+
+@contextmanager
+def _secret_file(path: Path) -> Iterator[TextIO]:
+    """Create the file of `--out`. If the block fails, delete it.
+
+    :raises InvalidArgument: it exists, or cannot be created
+    """
+    try:
+        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    except OSError as error:
+        raise InvalidArgument(f"--out: {path} cannot be created: {error.strerror}") from error
+    try:
+        with os.fdopen(descriptor, "w") as file:
+            yield file
+    except BaseException:
+        path.unlink()
+        raise
+
+
+# --- tokens ---------------------------------------------------------------------------------------
 
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
 
 
-def add_arguments(parser: argparse.ArgumentParser) -> None:
+def add_token_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the subcommands of `token`."""
     subparsers = parser.add_subparsers(dest="action", required=True, metavar="COMMAND")
 
@@ -62,7 +112,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         metavar="TIME",
         help="after 90s, 15m, 12h or 30d, for example (default: never)",
     )
-    add_out_option(create, "--token-file")
+    _add_out_option(create, "--token-file")
     add("list", "show all tokens, without their secrets")
     revoke = add("revoke", "end a token for ever, with its connections and watches")
     which = revoke.add_mutually_exclusive_group(required=True)
@@ -79,54 +129,35 @@ def _duration(text: str) -> float:
     return float(int(match[1]) * _UNITS[match[2]])
 
 
-@subcommand("token", add_arguments)
-def run(options: argparse.Namespace) -> ExitCode:
-    """Ask a member to do it."""
+@subcommand("token", add_token_arguments)
+def token(options: argparse.Namespace) -> ExitCode:
+    """Ask a member to create, list or revoke tokens."""
     if options.action == "create":
-        _create(options)
-    elif options.action == "list":
+        return _create(options)
+    if options.action == "list":
         tokens = call_member(find_member(options), ListTokens(options.timeout))
-        if options.json:
-            write_json({"tokens": tokens})
-        else:
-            _print_table(tokens)
-    else:
-        ids = call_member(find_member(options), RevokeToken(options.timeout, options.id))
-        if options.json:
-            write_json({"revoked": ids})
-        else:
-            write_line("No token is valid now." if options.all else f"Revoked the token {ids[0]}.")
-    return ExitCode.DONE
+        rows = [("ID", "NAME", "STATE", "ENDS (UTC)", "RIGHTS")]
+        rows += [(t.id, t.name, t.state, _date(t.ends), _options(t.rights)) for t in tokens]
+        return write_result(options, "\n".join(format_table(rows)), tokens=tokens)
+    ids = call_member(find_member(options), RevokeToken(options.timeout, options.id))
+    text = "No token is valid now." if options.all else f"Revoked the token {ids[0]}."
+    return write_result(options, text, revoked=ids)
 
 
-def _create(options: argparse.Namespace) -> None:
+def _create(options: argparse.Namespace) -> ExitCode:
     rights = Rights(tuple(options.read), tuple(options.write), options.propose, options.admin)
     if rights == Rights():
         raise InvalidArgument("give a right: --read PREFIX, --write PREFIX, --propose or --admin")
     member = find_member(options)
     request = CreateToken(options.timeout, rights, options.name, options.expires)
     if options.out is None:
-        token = call_member(member, request)
-        result, line = {"token": token}, token
-    else:
-        with secret_file(options.out) as file:  # first, so that no token is made in vain
-            token = call_member(member, request)
-            file.write(f"{token}\n")
-        result, line = {}, f"Created the token {ClientToken(token).id}."
-    if options.json:
-        write_json({"id": ClientToken(token).id, **result})
-    else:
-        write_line(line)
-
-
-def _print_table(tokens: tuple[TokenInfo, ...]) -> None:
-    rows = [("ID", "NAME", "STATE", "ENDS (UTC)", "RIGHTS")]
-    rows += [(one.id, one.name, one.state, _date(one.ends), _options(one.rights)) for one in tokens]
-    # Whoever has made a token must not hide it here, by moving the cursor of a terminal.
-    cells = [tuple(map(printable, row)) for row in rows]
-    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    for row in cells:
-        write_line("  ".join(map(str.ljust, row, widths)).rstrip())
+        secret = call_member(member, request)
+        return write_result(options, secret, id=ClientToken(secret).id, token=secret)
+    with _secret_file(options.out) as file:  # first, so that no token is made in vain
+        secret = call_member(member, request)
+        file.write(f"{secret}\n")
+    token_id = ClientToken(secret).id
+    return write_result(options, f"Created the token {token_id}.", id=token_id)
 
 
 def _date(time: float | None) -> str:
