@@ -24,7 +24,7 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering member votes",
         "on_request_vote",
-        "if raft.recovering:",
+        "if not amnesia.may_vote(raft):",
         "if False:",
         FORGOTTEN,
         "amnesia",
@@ -32,7 +32,7 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering member campaigns",
         "campaigns",
-        "raft.recovering or ",
+        "not amnesia.may_vote(raft) or ",
         "",
         FORGOTTEN,
         "amnesia",
@@ -40,7 +40,7 @@ AMNESIA_BUGS = (
     Bug(
         "a delayed reply of an earlier memory epoch counts",
         "check_epoch",
-        "message.memory_epoch < progress.memory_epoch",
+        "message.memory_epoch < known",
         "False",
         (),
         "amnesia",
@@ -56,7 +56,7 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering member recovers at once",
         "finish_recovery",
-        "message.match_index >= progress.goal",
+        "message.match_index >= raft.amnesia.goals[peer]",
         "True",
         FORGOTTEN,
         "amnesia",
@@ -80,8 +80,8 @@ AMNESIA_BUGS = (
     Bug(
         "a member recovers at the commit index from before the leader knew of the crash",
         "check_epoch",
-        "set_goal(raft, leadership, peer, progress)",
-        "progress.memory_epoch = message.memory_epoch",
+        "set_goal(raft, leadership, peer)",
+        "pass",
         (),
         "amnesia",
     ),
@@ -95,16 +95,16 @@ AMNESIA_BUGS = (
     ),
     Bug(
         "a new leader forgets the memory epochs of its peers",
-        "set_goal",
-        "raft.amnesia.memory_epochs.get(peer, 0)",
-        "0",
+        "update_progress",
+        "amnesia.set_goal(",
+        "raft.amnesia.memory_epochs.pop(peer, 0); amnesia.set_goal(",
         (),
         "amnesia",
     ),
     Bug(
         "a recovering member commits lost entries after a ForwardReply",
         "on_forward_reply",
-        " and not raft.recovering",
+        " and not raft.amnesia.recovering",
         "",
         (),
         "amnesia",
@@ -112,7 +112,7 @@ AMNESIA_BUGS = (
     Bug(
         "a clean restart ends the recovery",
         "own_incarnation",
-        "raft.recovering,\n",
+        "raft.amnesia.recovering,\n",
         "False,\n",
         FORGOTTEN,
         "amnesia",

@@ -114,7 +114,7 @@ CLONE_BUGS = (
     Bug(
         "a leader does not notify a member with an outdated memory epoch",
         "check_epoch",
-        "clones.send_epoch(raft, peer, progress)",
+        "clones.send_epoch(raft, peer, known)",
         "pass",
         (),
         shown_by="test_a_member_in_an_earlier_memory_epoch_may_be_a_clone",

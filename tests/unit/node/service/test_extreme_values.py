@@ -183,7 +183,7 @@ class Cluster:
             driver = member.node._started()
             assert (driver.problem, driver.state_problem) == (None, None), case
         return all(
-            (raft.leader, raft.term, raft.applied_index, raft.recovering)
+            (raft.leader, raft.term, raft.applied_index, raft.amnesia.recovering)
             == (leader.node_id, leader.term, leader.log.last_index, False)
             and raft.configuration.voters == MEMBERS
             for raft in (member.raft for member in self.members)

@@ -7,9 +7,10 @@ from msgspec import Struct
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Write
+from wraft.core.consensus.extensions.amnesia import Amnesia
 from wraft.core.consensus.log import Log
 from wraft.core.consensus.progress import PeerProgress
-from wraft.core.consensus.state import Amnesia, Leadership
+from wraft.core.consensus.state import Leadership
 from wraft.core.types import Role
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.records import Step
@@ -50,7 +51,7 @@ class FakeMember(Struct):
 
     @property
     def amnesia(self) -> Amnesia:
-        return Amnesia(self.memory_epoch)
+        return Amnesia(self.recovering, self.memory_epoch)
 
 
 def leader(node_id: str, term: int, **state: object) -> FakeMember:

@@ -663,7 +663,7 @@ class Node(Generic[Command, Result]):
             state_version=self._machine.supported_version,
             app=self._machine.app,
         )
-        if raft.recovering or raft.amnesia.recovered_alone:
+        if raft.amnesia.recovering or raft.amnesia.recovered_alone:
             _log.warning("member %s %s", self.node_id, recovery_warning(raft))
         driver = Driver(
             config,

@@ -36,7 +36,7 @@ def test_a_member_recovers_when_the_leader_says_so(memory_epoch: int, recovering
     member = Member([1, 1], incarnation=RECOVERING)
     member.follow("b", term=3)
     out = member.receive("b", Recovered(3, memory_epoch))
-    assert (member.raft.recovering, member.raft.voted_for) == (recovering, None)
+    assert (member.raft.amnesia.recovering, member.raft.voted_for) == (recovering, None)
     if not recovering:
         assert isinstance(out.write, Write)
         assert out.write.incarnation == Incarnation(2, False, 1)
@@ -88,6 +88,6 @@ def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
     member = leader()
     reply(member, 4, epoch=3)
     progress = leadership_of(member.raft).progress["b"] = PeerProgress(5, member.now)
-    set_goal(member.raft, leadership_of(member.raft), "b", progress)
+    set_goal(member.raft, leadership_of(member.raft), "b")
     reply(member, 4, epoch=2, recovering=False)
-    assert (progress.memory_epoch, progress.match_index) == (3, 0)
+    assert (member.raft.amnesia.memory_epochs["b"], progress.match_index) == (3, 0)

@@ -27,11 +27,11 @@ def test_a_member_recovers_if_others_may_have_its_lost_records(
     configuration: Configuration, incarnation: Incarnation
 ) -> None:
     raft = Member([1], configuration=configuration, incarnation=incarnation).raft
-    assert (raft.recovering, raft.amnesia.recovered_alone) == (True, False)
+    assert (raft.amnesia.recovering, raft.amnesia.recovered_alone) == (True, False)
     assert "it does not vote until a leader" in recovery_warning(raft)
     assert own_incarnation(raft) == incarnation
 
 
 def test_a_member_that_never_had_a_cluster_has_lost_nothing() -> None:
     raft = Member(configuration=None, incarnation=Incarnation(1, True)).raft
-    assert (raft.recovering, raft.amnesia.recovered_alone) == (False, False)
+    assert (raft.amnesia.recovering, raft.amnesia.recovered_alone) == (False, False)

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from tests.unit.core.strategies import configurations
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.extensions.lost_storage import next_replacement
 from wraft.core.consensus.membership.automatic import (
     next_exchange,
     next_growth,
+    next_replacement,
     next_substitution,
     next_without_windows,
 )

@@ -46,6 +46,6 @@ def test_a_new_member_that_knows_of_a_cluster_starts_none(sign: str) -> None:
     elif sign == "an election":
         member.receive("b", request_vote(member.raft))
     else:
-        member.raft.recovering = True
+        member.raft.amnesia.recovering = True
     member.step(Bootstrap("c2"))
     assert member.raft.log.last_index == 0

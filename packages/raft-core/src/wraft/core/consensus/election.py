@@ -20,18 +20,15 @@ from wraft.core.wire.messages import RequestVote, TimeoutNow, VoteReply
 def campaigns(raft: RaftState) -> bool:
     """Whether this member may start an election.
 
-    A voter may, unless it recovers: it may lack entries that it helped to commit. So may a
-    voter that an uncommitted entry removes: perhaps no other member has that entry, and then nobody
-    else can be elected without this member's vote (thesis, 4.2.2).
-
-    Where keepers vote, a member without a vote may as well, even while it recovers.
+    A voter may. So may a voter that an uncommitted entry removes: perhaps no other member has that
+    entry, and then nobody else can be elected without this member's vote (thesis, 4.2.2).
     """
     configuration = raft.configuration
     if raft.removed:
         return False
     if configuration.keepers and raft.node_id not in configuration.all_voters:
         return keepers.may_lead(raft)
-    if raft.recovering or not state_versions.may_campaign(raft):
+    if not amnesia.may_vote(raft) or not state_versions.may_campaign(raft):
         return False
     if raft.node_id in configuration.all_voters:
         return True
@@ -145,13 +142,10 @@ def _finish_election(raft: RaftState, candidacy: Candidacy) -> bool:
 def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> None:
     """Vote for the first candidate whose log is up to date (paper, sections 5.2 and 5.4.1).
 
-    A pre-vote promises nothing and resets no timer. A recovering member votes for nobody: it cannot
-    know whether the candidate's log has all that it acknowledged itself.
+    A pre-vote promises nothing and resets no timer.
     """
-    if raft.recovering:
-        raft.send(
-            (sender,), VoteReply(raft.term, False, message.pre, recovering=True), durable=True
-        )
+    if not amnesia.may_vote(raft):
+        amnesia.refuse_vote(raft, sender, message)
         return
     newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
     if message.pre:

@@ -152,7 +152,7 @@ def on_forward_reply(raft: RaftState, sender: NodeId, message: ForwardReply) -> 
 
     That index relies on what this member acknowledged. A recovering member may have lost it.
     """
-    if sender == raft.leader and raft.role is FOLLOWER and not raft.recovering:
+    if sender == raft.leader and raft.role is FOLLOWER and not raft.amnesia.recovering:
         index = min(message.commit_index, raft.log.last_index)
         if not raft.configuration.keepers or keepers.has_leaders_entry(raft, index):
             raft.commit_index = max(raft.commit_index, index)

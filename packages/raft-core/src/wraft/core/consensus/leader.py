@@ -118,11 +118,10 @@ def on_proposals(
 ) -> None:
     """Append proposals of the member ``origin``; "" is this member.
 
-    Refuses those that exceed the limit of uncommitted bytes, those that are too large for a
-    message, since the proposer's own limit may be higher, and those that some members cannot apply.
-    Refuses all during a leadership transfer, because the successor could never catch up, while a
-    new cluster awaits its voters, and in a closed one. Ignores a repetition of a proposal that is
-    in the log.
+    Refuses those that are too large or exceed the limit of uncommitted bytes, and those that some
+    members cannot apply. Refuses all during a leadership transfer, because the successor could
+    never catch up, while a new cluster awaits its voters, and in a closed one. Ignores a repetition
+    of a proposal that is in the log.
     """
     if (
         leadership.transfer is not None
@@ -131,8 +130,6 @@ def on_proposals(
     ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
-    limit = MAX_UNCOMMITTED_BYTES
-    largest = MAX_PROPOSAL_BYTES
     term = raft.term
     index = raft.log.last_index
     size = leadership.uncommitted_bytes
@@ -146,7 +143,7 @@ def on_proposals(
             refused.append(state_versions.refuse_too_new(raft, proposal.request))
             continue
         length = len(proposal.data)
-        if size + length > limit or length > largest:
+        if size + length > MAX_UNCOMMITTED_BYTES or length > MAX_PROPOSAL_BYTES:
             refused.append(Answer(proposal.request, OVERLOADED))
             continue
         size += length

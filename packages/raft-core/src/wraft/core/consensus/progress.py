@@ -42,10 +42,9 @@ class PeerProgress:
 
     __slots__ = (
         "_window",
-        "goal",
+        "checked_epoch",
         "last_heard",
         "match_index",
-        "memory_epoch",
         "next_index",
         "paused",
         "read_round",
@@ -70,10 +69,8 @@ class PeerProgress:
         """Not None in the state SNAPSHOT only."""
         self.upload: OutgoingSnapshot | None = None
         """The snapshot that a keeper gets beside the entries, so that it can compact its log."""
-        self.memory_epoch = 0
-        """The peer's latest memory epoch (``extensions.amnesia``). Earlier replies do not count."""
-        self.goal: Index = 0
-        """A recovering peer has recovered when it has this entry."""
+        self.checked_epoch: int | None = None
+        """The memory epoch in which the peer has recovered, if known (``extensions.amnesia``)."""
         self._window: deque[Index] = deque()
         """The last index of each message without a reply."""
 

@@ -119,6 +119,7 @@ class Raft(RaftState):
         state_version: int = 0,
         app: str = "",
     ) -> None:
+        self.amnesia = amnesia.Amnesia()
         self.idleness = idle_heartbeats.Idleness()
         self.keepers = keepers.Keepers()
         self.lagging = lagging.Lagging()
@@ -222,7 +223,7 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
         reply = AppendReply(raft.term, False, 0, 0, 0, 0, *amnesia.reply_fields(raft))
         raft.send((sender,), reply, durable=True)
     elif isinstance(message, RequestVote):
-        refusal = VoteReply(raft.term, False, message.pre, raft.recovering)
+        refusal = VoteReply(raft.term, False, message.pre, raft.amnesia.recovering)
         raft.send((sender,), refusal, durable=True)
     elif isinstance(message, ForwardReply):
         follower.take_answers(raft, message.answers)

@@ -34,12 +34,8 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
     leadership = raft.leadership
     if leadership is None or (progress := leadership.progress.get(sender)) is None:
         return
-    recovering = (
-        message.recovering
-        or message.memory_epoch != progress.memory_epoch
-        or raft.amnesia.recovering_members
-    )
-    if recovering and not amnesia.check_epoch(raft, leadership, sender, progress, message):
+    unchecked = message.recovering or message.memory_epoch != progress.checked_epoch
+    if unchecked and not amnesia.check_epoch(raft, leadership, sender, progress, message):
         return
     progress.last_heard = raft.now
     if message.read_round:
@@ -57,7 +53,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         if progress.match_index > raft.commit_index:
             advance_commit(raft, leadership)
     if message.recovering:
-        amnesia.finish_recovery(raft, sender, progress, message)
+        amnesia.finish_recovery(raft, sender, message)
 
 
 def advance_commit(raft: RaftState, leadership: Leadership) -> None:
@@ -103,9 +99,8 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
 
     Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.
     """
-    config = raft.config
     last = raft.log.last_index
-    window = config.max_inflight_messages
+    window = raft.config.max_inflight_messages
     behind: dict[Index, list[NodeId]] = {}
     empty: dict[Index, list[NodeId]] = {}
     held_back: dict[Index, list[NodeId]] = {}
@@ -131,9 +126,7 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     if behind:
         _send_missing(raft, leadership, behind)
         _cancel_needless_notice(raft, leadership)
-    if fast is not None and not thrifty.finish_sending(
-        raft, leadership, fast, held_back=bool(held_back)
-    ):
+    if fast is not None and not thrifty.finish_sending(raft, leadership, fast, held_back):
         _send_missing(raft, leadership, held_back)
     for next_index, peers in empty.items():
         _send_empty(raft, leadership, peers, next_index)

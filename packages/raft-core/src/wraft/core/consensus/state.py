@@ -39,6 +39,7 @@ from wraft.core.wire.messages import (
 )
 
 if TYPE_CHECKING:
+    from wraft.core.consensus.extensions.amnesia import Amnesia
     from wraft.core.consensus.extensions.idle_heartbeats import Idleness
     from wraft.core.consensus.extensions.keepers import Keepers
     from wraft.core.consensus.extensions.lagging import Lagging
@@ -59,12 +60,13 @@ class RaftState:
         "configuration_index", "configurations", "confirmed_reads", "connected", "connected_since",
         "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
         "keepers", "lagging", "leader", "leader_heard", "leadership", "log", "log_summaries",
-        "node_id", "now", "pending_writes", "recovering", "removal_notice_since", "removed",
-        "replies", "reported", "rng", "role", "sends", "snapshot", "term", "time", "tombstones",
+        "node_id", "now", "pending_writes", "removal_notice_since", "removed", "replies",
+        "reported", "rng", "role", "sends", "snapshot", "term", "time", "tombstones",
         "uncommitted_configuration", "unreadable_digest", "versions", "voted_for", "wants_snapshot",
     )  # fmt: skip
 
     # The state of each extension. ``Raft`` creates it, because the extensions import this module.
+    amnesia: "Amnesia"
     idleness: "Idleness"
     keepers: "Keepers"
     lagging: "Lagging"
@@ -119,11 +121,6 @@ class RaftState:
         self.headers: dict[NodeId, Header] = {}
         """What peers say about themselves (``membership.other_clusters``). Each change makes a new
         dict, so that ``observability`` sees it at once."""
-
-        # Rare faults (``extensions``).
-        self.recovering = False
-        """This member may lack entries that it acknowledged. It does not vote until it has them."""
-        self.amnesia = Amnesia()
 
         # Members (``membership``).
         self.configurations: list[tuple[Index, Configuration]]
@@ -434,32 +431,6 @@ class Candidacy(Struct):
     """The write that makes a candidate's own vote durable."""
     undecided: "Candidacy | None" = None
     """A pre-candidate's election in the current term, for which votes may still arrive."""
-
-
-class Amnesia(Struct):
-    """What a member knows about lost records: its own, and those of its peers.
-
-    ``extensions.amnesia`` has the rules.
-    """
-
-    memory_epoch: int = 0
-    """How often this member may have lost records."""
-    start: int = 0
-    """How often it was started; 0 if the transport does not count that."""
-    nonces: tuple[str, ...] = ()
-    """One random value for each of its latest starts, the current one last."""
-    newest_configuration: Index = 0
-    """The entry of the newest configuration that it had before this start. It may be lost."""
-    recovered_alone: bool = False
-    """It recovered at its start, without a leader, because it is the cluster's only member."""
-    recovering_members: set[NodeId] = set()
-    """Peers that recover. Only a leader or a candidate is notified of them."""
-    memory_epochs: dict[NodeId, int] = {}
-    """The highest memory epoch of each peer that ever recovered."""
-
-    def forget_peers(self) -> None:
-        """Drop which peers recover: another member leads, and they tell that one."""
-        self.recovering_members.clear()
 
 
 class Leadership(Struct, kw_only=True):

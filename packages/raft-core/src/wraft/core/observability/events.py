@@ -210,7 +210,7 @@ class Changes:
             self._other_clusters = dict(other_clusters)
         events += self._find_slow_storage(raft)
         events += self._find_lagging(raft)
-        if raft.recovering or raft.amnesia.recovering_members or self._recovering:
+        if raft.amnesia.recovering or raft.amnesia.recovering_members or self._recovering:
             events += self._find_recovering(raft)
         events += self._find_versions(raft)
         if self.driver.problem is not None and problem is None:

@@ -104,7 +104,7 @@ class Notifications(Generic[Command, Result]):
             raft.connected,
             raft.headers,
             raft.snapshot,
-            raft.recovering,
+            raft.amnesia.recovering,
             raft.versions.can_apply,
             self._machine.problem,
             driver.problem,
@@ -141,7 +141,7 @@ class Notifications(Generic[Command, Result]):
             driver.corruption.corrupt_members,
             outdated_members(raft),
             lagging_members(raft),
-            (raft.recovering, len(raft.amnesia.recovering_members)),
+            (raft.amnesia.recovering, len(raft.amnesia.recovering_members)),
         )
         if status != self._last_status:
             self._last_status = status

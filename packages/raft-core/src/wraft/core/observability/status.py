@@ -212,7 +212,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         connected=tuple(sorted(raft.connected)),
         fault_tolerance=_fault_tolerance(raft, alive - recovering_members - lagging),
         lagging_members=tuple(sorted(lagging)),
-        recovering=raft.recovering,
+        recovering=raft.amnesia.recovering,
         recovering_members=tuple(sorted(recovering_members)),
         recovered_alone=raft.amnesia.recovered_alone,
         problem=problem,

@@ -9,8 +9,9 @@ from typing import ClassVar, Protocol
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Output
+from wraft.core.consensus.extensions.amnesia import Amnesia
 from wraft.core.consensus.log import Log, Snapshot, decode_snapshot
-from wraft.core.consensus.state import Amnesia, Leadership
+from wraft.core.consensus.state import Leadership
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import Message
@@ -164,8 +165,6 @@ class MemberView(Protocol):
     def config(self) -> Config: ...
     @property
     def leadership(self) -> Leadership | None: ...
-    @property
-    def recovering(self) -> bool: ...
     @property
     def amnesia(self) -> Amnesia: ...
 

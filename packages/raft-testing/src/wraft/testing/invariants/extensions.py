@@ -40,7 +40,7 @@ class RecoveringMembers(Invariant):
         node_id = member.node_id
         self._durable[node_id] = durable
         self._recovering.pop(node_id, None)
-        if member.recovering:
+        if member.amnesia.recovering:
             self._recovering[node_id] = member.amnesia.memory_epoch
             self._needed.setdefault(
                 (node_id, member.amnesia.memory_epoch), self._last_committed(member)
@@ -49,7 +49,7 @@ class RecoveringMembers(Invariant):
     def stepped(self, member: MemberView, output: Output) -> None:
         node_id = member.node_id
         known = self._recovering.get(node_id)
-        if not member.recovering:
+        if not member.amnesia.recovering:
             if known is not None:
                 del self._recovering[node_id]
                 last = self._needed[node_id, known]

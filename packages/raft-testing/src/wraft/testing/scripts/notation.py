@@ -66,7 +66,7 @@ def member(raft: Raft) -> str:
             f", {pending} not durable" if pending else "",
             f", commit {raft.commit_index}",
             ", removed" if raft.removed else "",
-            ", recovering" if raft.recovering else "",
+            ", recovering" if raft.amnesia.recovering else "",
         )
     )
 

@@ -442,7 +442,7 @@ class SimulatedCluster:
                 self.counts["joint leaders"] += raft.configuration.is_joint
                 is_member = raft.node_id in raft.configuration.members
                 self.counts["non-members that lead"] += not is_member
-                self.counts["recovering leaders"] += raft.recovering
+                self.counts["recovering leaders"] += raft.amnesia.recovering
                 self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
         self.counts["steps of idle leaders"] += raft.idleness.is_idle and raft.role is Role.LEADER
         if output.configuration is not None and raft.role is Role.LEADER:

@@ -248,7 +248,7 @@ def has_converged(cluster: SimulatedCluster) -> bool:
             for name in configuration.keepers - cluster.retired
         )
         and all(
-            raft.applied_index == last and not raft.recovering
+            raft.applied_index == last and not raft.amnesia.recovering
             if raft.node_id in expected
             else raft.removed
             for raft in started

@@ -16,12 +16,41 @@ So the member has all that it may have acknowledged before it votes again. What 
 the new epoch counts normally, because all entries up to the goal are committed.
 """
 
+from msgspec import Struct
+
 from wraft.core.consensus.extensions import clones
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendReply, Recovered, SnapshotReply
+from wraft.core.types import Index, NodeId
+from wraft.core.wire.messages import AppendReply, Recovered, RequestVote, SnapshotReply, VoteReply
 from wraft.core.wire.records import Incarnation
+
+
+class Amnesia(Struct):
+    """What a member knows about lost records: its own, and those of its peers."""
+
+    recovering: bool = False
+    """This member may lack entries that it acknowledged. It does not vote until it has them."""
+    memory_epoch: int = 0
+    """How often this member may have lost records."""
+    start: int = 0
+    """How often it was started; 0 if the transport does not count that."""
+    nonces: tuple[str, ...] = ()
+    """One random value for each of its latest starts, the current one last."""
+    newest_configuration: Index = 0
+    """The entry of the newest configuration that it had before this start. It may be lost."""
+    recovered_alone: bool = False
+    """It recovered at its start, without a leader, because it is the cluster's only member."""
+    recovering_members: set[NodeId] = set()
+    """Peers that recover. Only a leader or a candidate is notified of them."""
+    memory_epochs: dict[NodeId, int] = {}
+    """The highest memory epoch of each peer that ever recovered."""
+    goals: dict[NodeId, Index] = {}
+    """The entry that each peer of this leader must have before it votes, if it recovers."""
+
+    def forget_peers(self) -> None:
+        """Drop which peers recover: another member leads, and they tell that one."""
+        self.recovering_members.clear()
 
 
 def on_start(raft: RaftState, incarnation: Incarnation) -> None:
@@ -39,7 +68,7 @@ def on_start(raft: RaftState, incarnation: Incarnation) -> None:
     is_alone = is_latest and raft.configuration.members == {raft.node_id}
     is_new = is_latest and raft.configuration_index == 0
     raft.amnesia.recovered_alone = incarnation.recovering and is_alone
-    raft.recovering = incarnation.recovering and not (is_alone or is_new)
+    raft.amnesia.recovering = incarnation.recovering and not (is_alone or is_new)
     raft.pending_writes.configuration_index = raft.configuration_index
     raft.pending_writes.hard_state = incarnation.recovering
 
@@ -51,11 +80,11 @@ def own_incarnation(raft: RaftState) -> Incarnation:
     entry itself may be lost.
     """
     index = raft.configuration_index
-    if raft.recovering:
+    if raft.amnesia.recovering:
         index = max(index, raft.amnesia.newest_configuration)
     return Incarnation(
         raft.amnesia.memory_epoch,
-        raft.recovering,
+        raft.amnesia.recovering,
         index,
         raft.amnesia.start,
         nonces=raft.amnesia.nonces,
@@ -64,7 +93,21 @@ def own_incarnation(raft: RaftState) -> Incarnation:
 
 def reply_fields(raft: RaftState) -> tuple[int, bool]:
     """Return the last fields of each reply to a leader."""
-    return raft.amnesia.memory_epoch, raft.recovering
+    return raft.amnesia.memory_epoch, raft.amnesia.recovering
+
+
+def may_vote(raft: RaftState) -> bool:
+    """Whether this member may vote, also for itself.
+
+    One that recovers cannot know whether a candidate's log has all that it acknowledged itself.
+    """
+    return not raft.amnesia.recovering
+
+
+def refuse_vote(raft: RaftState, candidate: NodeId, request: RequestVote) -> None:
+    """Refuse a vote because this member recovers, and say so."""
+    refusal = VoteReply(raft.term, False, request.pre, recovering=True)
+    raft.send((candidate,), refusal, durable=True)
 
 
 def recovery_warning(raft: RaftState) -> str:
@@ -81,8 +124,8 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
     """Vote again: the leader says that this member lacks nothing in this memory epoch."""
     if raft.has_other_leader(leader):
         return
-    if raft.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
-        raft.recovering = False
+    if raft.amnesia.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
+        raft.amnesia.recovering = False
         raft.pending_writes.hard_state = True
 
 
@@ -100,7 +143,7 @@ def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
 def known_recovering(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that are known to recover. A follower knows only of itself."""
     peers = raft.amnesia.recovering_members if raft.leader in (None, raft.node_id) else ()
-    own = (raft.node_id,) if raft.recovering else ()
+    own = (raft.node_id,) if raft.amnesia.recovering else ()
     return raft.configuration.members.intersection(peers).union(own)
 
 
@@ -122,15 +165,14 @@ def was_alone(raft: RaftState) -> bool:
 
 def finish_own_recovery(raft: RaftState, leadership: Leadership) -> None:
     """A leader that keepers have elected lacks nothing once it has committed an entry."""
-    if raft.recovering and raft.commit_index >= leadership.term_start:
-        raft.recovering = False
+    if raft.amnesia.recovering and raft.commit_index >= leadership.term_start:
+        raft.amnesia.recovering = False
         raft.pending_writes.hard_state = True
 
 
-def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId, progress: PeerProgress) -> None:
+def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId) -> None:
     """Set what ``peer`` must have before it votes, if it turns out to recover."""
-    progress.memory_epoch = raft.amnesia.memory_epochs.get(peer, 0)
-    progress.goal = max(raft.commit_index, leadership.term_start)
+    raft.amnesia.goals[peer] = max(raft.commit_index, leadership.term_start)
 
 
 def check_epoch(
@@ -140,25 +182,28 @@ def check_epoch(
     progress: PeerProgress,
     message: AppendReply | SnapshotReply,
 ) -> bool:
-    """Note the memory epoch of a peer. Returns False if the reply is of an earlier one."""
-    if message.memory_epoch < progress.memory_epoch:
-        clones.send_epoch(raft, peer, progress)
+    """Note the memory epoch of a peer. Returns False if the reply is of an earlier one.
+
+    This can be skipped for a peer that does not recover and is still in its ``checked_epoch``.
+    """
+    known = raft.amnesia.memory_epochs.get(peer, 0)
+    if message.memory_epoch < known:
+        clones.send_epoch(raft, peer, known)
         return False
-    if message.memory_epoch > progress.memory_epoch:
+    if message.memory_epoch > known:
         raft.amnesia.memory_epochs[peer] = message.memory_epoch
         last = max(raft.log.last_index, raft.log.first_index)
         progress.reset(min(progress.next_index, last))
-        set_goal(raft, leadership, peer, progress)
+        set_goal(raft, leadership, peer)
     note_recovering(raft, peer, recovering=message.recovering)
+    progress.checked_epoch = None if message.recovering else message.memory_epoch
     return True
 
 
-def finish_recovery(
-    raft: RaftState, peer: NodeId, progress: PeerProgress, message: AppendReply
-) -> None:
+def finish_recovery(raft: RaftState, peer: NodeId, message: AppendReply) -> None:
     """Send ``Recovered`` to a recovering peer if this reply shows that it has reached its goal.
 
     If the message gets lost, the peer's next reply says again that it recovers.
     """
-    if message.accepted and message.match_index >= progress.goal:
-        raft.send((peer,), Recovered(raft.term, progress.memory_epoch))
+    if message.accepted and message.match_index >= raft.amnesia.goals[peer]:
+        raft.send((peer,), Recovered(raft.term, message.memory_epoch))

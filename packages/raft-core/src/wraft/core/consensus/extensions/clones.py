@@ -3,7 +3,7 @@
 A copied browser profile, a copied data directory or a restored virtual machine starts with a
 journal that lacks what the original has written since: entries, votes and terms. If it continued,
 it could vote twice in a term, or elect a leader that lacks a committed entry. If it stops, it is
-just a member that has crashed. A new member then takes its place (``extensions.lost_storage``).
+just a member that has crashed. A new member then takes its place (``membership.automatic``).
 
 No storage can tell that it is a copy. Transports compare the starts of a member
 (``journal.startup``), and the leader notices a peer that has forgotten something:
@@ -29,12 +29,13 @@ def check_refusal(
     index = progress.match_index
     term = raft.log.term_at(index)
     if refusal.hint_index < index and term is not None:
-        raft.send((peer,), Acknowledged(raft.term, index, term, progress.memory_epoch))
+        epoch = raft.amnesia.memory_epochs.get(peer, 0)
+        raft.send((peer,), Acknowledged(raft.term, index, term, epoch))
 
 
-def send_epoch(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
+def send_epoch(raft: RaftState, peer: NodeId, epoch: int) -> None:
     """Send its highest memory epoch to a peer that names a lower one."""
-    raft.send((peer,), Acknowledged(raft.term, 0, 0, progress.memory_epoch))
+    raft.send((peer,), Acknowledged(raft.term, 0, 0, epoch))
 
 
 def on_acknowledged(raft: RaftState, sender: NodeId, message: Acknowledged) -> None:

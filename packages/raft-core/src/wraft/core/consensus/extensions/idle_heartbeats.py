@@ -15,8 +15,6 @@ It is safe, because members only wait longer:
 - No election depends on time for its safety. A follower that does not learn that the leader is busy
   again waits for the longer time once.
 - Check-quorum allows for the longer silence, also just after its end (``leader``).
-- A follower with an earlier version ignores the notice. Its pre-votes are refused as long as a
-  majority hears the leader.
 """
 
 from math import inf

@@ -58,7 +58,10 @@ class Keepers(Struct):
 
 
 def may_lead(raft: RaftState) -> bool:
-    """Whether this member may lead without being a voter. A newcomer may, and then adds itself."""
+    """Whether this member may lead without being a voter.
+
+    It may even while it recovers, because its own log does not count. A newcomer adds itself.
+    """
     return raft.versions.can_apply and raft.node_id not in raft.configuration.tombstones
 
 

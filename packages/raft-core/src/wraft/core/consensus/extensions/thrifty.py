@@ -28,7 +28,7 @@ sent, and are late, in the same way.
 """
 
 from collections import defaultdict, deque
-from collections.abc import Collection
+from collections.abc import Collection, Sized
 from math import inf
 from typing import Final
 
@@ -168,9 +168,9 @@ def start_sending(
 
 
 def finish_sending(
-    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, held_back: bool
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, held_back: Sized
 ) -> bool:
-    """After the messages of a step: return False if what was held back must be sent now as well.
+    """After the messages of a step: return False if ``held_back`` must be sent now as well.
 
     That is so if a member of the quorum could not be sent all new entries.
     """

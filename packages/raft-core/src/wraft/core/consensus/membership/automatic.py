@@ -20,7 +20,10 @@ A person's choice has priority: a member that ``Admin.change_members`` has made 
 stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
 While a window votes by a person's choice, other windows may vote beside processes, too.
 
-A member that has lost its storage takes its old place: see ``extensions.lost_storage``.
+A member whose storage was lost starts again under a new id with the same name (``types.name_of``).
+Its old id can still have a place in the configuration. The new member never uses that: it could
+vote twice in one term, or lack entries that the old one acknowledged. It catches up as a learner
+instead, and then one change swaps the two. The old id gets a tombstone, so it never votes again.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -30,11 +33,6 @@ from msgspec.structs import replace
 
 from wraft.core.config import PROCESS
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.extensions.lost_storage import (
-    may_be_successor,
-    next_replacement,
-    with_own_names,
-)
 from wraft.core.consensus.extensions.state_versions import outdated_members
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
 from wraft.core.consensus.state import Leadership, RaftState
@@ -344,3 +342,65 @@ def next_growth(
     if learners == set(configuration.learners):
         return None
     return configuration.with_members(configuration.voters, learners)
+
+
+# --- members that have lost their storage ---------------------------------------------------------
+
+
+def next_replacement(
+    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which learners replace lost voters of the same name, or None.
+
+    The number of voters stays the same. So a majority of the new ones can be reached if one of the
+    old ones can.
+
+    :param caught_up: the learners that can become voters
+    :param lost: the voters that are gone for ``Config.replacement_timeout``
+    """
+    if configuration.is_joint or not lost:
+        return None
+    ready = sorted(set(caught_up) & set(configuration.learners))
+    new = {name_of(learner): learner for learner in ready if name_of(learner)}
+    voters = set(configuration.voters)
+    for voter in sorted(voters.intersection(lost)):
+        successor = new.pop(name_of(voter), None)
+        if successor is not None:
+            voters.remove(voter)
+            voters.add(successor)
+    removed = set(configuration.voters) - voters
+    if not removed:
+        return None
+    target = configuration.with_members(voters, configuration.learners)
+    tombstones = configuration.tombstones_with(removed)
+    return configuration.first_step_to(replace(target, tombstones=tombstones))
+
+
+def with_own_names(raft: RaftState, learners: Iterable[NodeId]) -> list[NodeId]:
+    """Return the learners whose names no running voter has.
+
+    Machines can have the same name by mistake. Then it does not say which one has returned.
+    """
+    running = raft.configuration.all_voters & raft.connected | {raft.node_id}
+    names = {name_of(voter) for voter in running}
+    return [learner for learner in learners if name_of(learner) not in names]
+
+
+def may_be_successor(raft: RaftState, leadership: Leadership, learner: NodeId) -> bool:
+    """Whether another member may have lost its storage and returned as this learner.
+
+    Then the learner waits for its place: as a further voter it could not replace the lost one. If
+    the other member has acknowledged a configuration with the learner, both run. If another voter
+    with the name runs, the learner could replace nobody (``with_own_names``).
+    """
+    name = name_of(learner)
+    if not name or name == name_of(raft.node_id):
+        return False
+    joined = next(index for index, known in raft.configurations if learner in known.members)
+    others = {
+        peer: progress.match_index < joined
+        for peer, progress in leadership.progress.items()
+        if peer != learner and name_of(peer) == name
+    }
+    running = {peer for peer, may_be_gone in others.items() if not may_be_gone}
+    return any(others.values()) and not running & raft.configuration.all_voters

@@ -43,7 +43,7 @@ def why_refused(raft: RaftState) -> str | None:
         return f"this member is in the cluster {raft.configuration.cluster} already"
     if peers := peers_in_cluster(raft):
         return f"the cluster already exists, with the member {peers[0]}: this member joins it"
-    if raft.term or raft.recovering:
+    if raft.term or raft.amnesia.recovering:
         return "this member has been in touch with a cluster before: it waits for its leader"
     return None
 
@@ -88,7 +88,7 @@ def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in every role, once all that the summary counts is durable."""
     log, committed = raft.log, raft.commit_index
     closed = any(one.is_closed for index, one in raft.configurations if index <= committed)
-    summary = LogSummary(log.last_index, log.last_term, committed, raft.recovering, closed)
+    summary = LogSummary(log.last_index, log.last_term, committed, raft.amnesia.recovering, closed)
     raft.send((sender,), summary, durable=True)
 
 

@@ -247,7 +247,7 @@ def update_progress(raft: RaftState, leadership: Leadership) -> None:
     for peer in sorted(others - leadership.progress.keys()):
         next_index = max(raft.log.last_index, raft.log.first_index)
         leadership.progress[peer] = PeerProgress(next_index, raft.now)
-        amnesia.set_goal(raft, leadership, peer, leadership.progress[peer])
+        amnesia.set_goal(raft, leadership, peer)
 
 
 # --- learners that catch up ---------------------------------------------------------------------
