@@ -16,8 +16,8 @@ from wraft.core.journal import records
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendEntries, Header
 
 LEADER, FOLLOWER, OTHER = "leader", "follower", "other"

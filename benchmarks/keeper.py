@@ -28,7 +28,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient, room_key
 from tools.harness.postgresql import Postgresql
 from wraft.core.keeper import Keeper
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry
 from wraft.core.wire.messages import AppendEntries, Header
 from wraft.introducer.cli import raise_file_limit
 from wraft.keeper import Limits

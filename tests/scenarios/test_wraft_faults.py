@@ -16,8 +16,7 @@ from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Role, Term
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry, Role, Term
 from wraft.core.wire.messages import AppendEntries, RequestVote, VoteReply
 from wraft.testing.scripts.cluster import ScriptedCluster
 from wraft.testing.simulation.ledgers import Append, Ledger

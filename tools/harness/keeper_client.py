@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.asyncio.client import ClientConnection, connect
 
+from wraft.core.types import COMMAND, Entry, EntryKind
 from wraft.core.wire.codec import decode_message, encode_header, encode_message
-from wraft.core.wire.entries import COMMAND, Entry, EntryKind
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,

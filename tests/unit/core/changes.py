@@ -8,8 +8,7 @@ from tests.unit.core.support import Member
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import OperationRequested, Output, PeersChanged, Received
-from wraft.core.types import Index, NodeId, Role
-from wraft.core.wire.entries import CONFIGURATION
+from wraft.core.types import CONFIGURATION, Index, NodeId, Role
 from wraft.core.wire.messages import ForwardedChange, MembersChange, OperationReply
 
 of = Configuration.of

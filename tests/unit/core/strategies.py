@@ -3,7 +3,7 @@
 from hypothesis import strategies as st
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 from wraft.core.wire.messages import (
     Answer,
     AppendEntries,

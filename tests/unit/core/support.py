@@ -16,8 +16,7 @@ from wraft.core.consensus.effects import Checkpoint, Input, Output, Persisted, R
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state import Leadership
-from wraft.core.types import Index, NodeId, Role, Term
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.types import COMMAND, CONFIGURATION, Entry, Index, NodeId, Role, Term
 from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from wraft.core.wire.records import RECORD_VERSION, Incarnation
 

@@ -11,7 +11,7 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.consensus.log import Snapshot
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
+from wraft.core.types import CONFIGURATION, NOOP, Entry
 
 
 class Dice(Struct):

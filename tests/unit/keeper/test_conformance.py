@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from wraft.core.keeper import Keeper, KeeperRequest, KeeperState, MemoryKeeperStorage
-from wraft.core.wire.entries import COMMAND, NOOP, Entry
+from wraft.core.types import COMMAND, NOOP, Entry
 from wraft.core.wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, RequestVote
 from wraft.keeper import DatabaseError, Limits, copies
 from wraft.keeper.copies import COPY_BYTES, ROW_BYTES, RefusalError, StoredCopy, Transaction

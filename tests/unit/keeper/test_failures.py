@@ -17,7 +17,7 @@ from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.postgresql import Postgresql
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 from wraft.core.wire.messages import AppendReply, FetchLog, RequestVote, VoteReply
 from wraft.keeper import DatabaseError
 from wraft.keeper.copies import StoredCopy, Transaction

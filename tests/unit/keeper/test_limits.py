@@ -13,9 +13,8 @@ from websockets.exceptions import InvalidStatus
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
-from wraft.core.types import next_generation
+from wraft.core.types import CONFIGURATION, NOOP, next_generation
 from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.entries import CONFIGURATION, NOOP
 from wraft.core.wire.messages import (
     Header,
     InstallSnapshot,

@@ -17,8 +17,7 @@ from websockets.exceptions import ConnectionClosed
 from tests.unit.keeper.running import close_code, keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient
-from wraft.core.types import MAX_COUNT
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import MAX_COUNT, NOOP, Entry
 from wraft.core.wire.messages import AppendEntries, FetchLog, InstallSnapshot, Message, RequestVote
 from wraft.introducer.websocket_server import Server
 from wraft.transport.keeper.frames import (

@@ -13,8 +13,8 @@ import pytest
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient, room_key
+from wraft.core.types import COMMAND, Entry
 from wraft.core.wire.codec import encode_message
-from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import (
     AppendEntries,
     FetchLog,

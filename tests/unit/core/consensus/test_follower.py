@@ -6,8 +6,7 @@ from tests.unit.core.roles import ROLES, follower, whole_state
 from tests.unit.core.support import ABC, Member, append, configured, only, sent, terms
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed, SnapshotTaken
-from wraft.core.types import Role
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, Role
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,

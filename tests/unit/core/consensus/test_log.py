@@ -8,7 +8,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from tests.unit.core.support import entries, entry
 from wraft.core.consensus.log import Log, follow
 from wraft.core.errors import InvariantBroken
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 
 increments = st.lists(st.sampled_from([0, 0, 1, 3]), max_size=8)
 

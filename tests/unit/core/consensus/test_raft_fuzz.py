@@ -30,8 +30,7 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore, write_record
-from wraft.core.types import Index, Role
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, Index, Role
 from wraft.core.wire.messages import (
     Answer,
     AppendEntries,

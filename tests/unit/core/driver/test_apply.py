@@ -4,7 +4,7 @@ from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     AppendEntries,

@@ -8,7 +8,7 @@ from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot, prepare_snapshot
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.wire.entries import SKIPPED, Entry
+from wraft.core.types import SKIPPED, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,

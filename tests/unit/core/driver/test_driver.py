@@ -15,7 +15,7 @@ from wraft.core.errors import (
 )
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     Acknowledged,

@@ -12,8 +12,8 @@ from wraft.core import Config, Role
 from wraft.core.driver.log_clock import LogClock
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.state_machine.timeline import Timer
+from wraft.core.types import Entry
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.entries import Entry
 
 WALL = 1.8e9
 YEARS = 1e8

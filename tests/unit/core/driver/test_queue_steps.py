@@ -5,7 +5,7 @@ from math import inf
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core.state_machine.keyvalue import Put
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry
 from wraft.core.wire.messages import AppendEntries, Forward, Removal
 
 

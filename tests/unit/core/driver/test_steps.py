@@ -15,8 +15,7 @@ from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import Role
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry, Role
 from wraft.core.wire.messages import (
     APPLIED,
     STALE,

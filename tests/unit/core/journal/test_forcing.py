@@ -19,8 +19,7 @@ from wraft.core.journal.forcing import NewCluster, force_new_cluster, has_more_t
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry, NodeId, Role
 from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
 
 D, E = "d" * 16, "e" * 16

@@ -21,7 +21,7 @@ from wraft.core.journal.records import (
     synced_record,
     write_record,
 )
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 from wraft.core.wire.records import CheckpointRecord, Identity, Incarnation, Step, encode_record
 
 

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 from wraft.core.wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches
 
 

@@ -11,9 +11,9 @@ from msgspec import Struct
 
 from tests.unit.core.strategies import messages
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.types import Entry
 from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message, decode_message, encode_message
 from wraft.core.wire.decoding import MAX_NESTING
-from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import (
     Answer,
     AppendEntries,

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from tests.unit.core.documents import documented, fields_of, tag_of
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     NOT_LEADER,

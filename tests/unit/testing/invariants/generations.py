@@ -4,8 +4,7 @@ from msgspec.structs import replace
 
 from tests.unit.testing.invariants.support import ABC, entry
 from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.types import next_generation
-from wraft.core.wire.entries import CONFIGURATION
+from wraft.core.types import CONFIGURATION, next_generation
 from wraft.core.wire.records import Step
 from wraft.testing.invariants.base import Durable
 

@@ -11,8 +11,7 @@ from wraft.core.consensus.extensions.amnesia import Amnesia
 from wraft.core.consensus.log import Log
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import Leadership
-from wraft.core.types import Role
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry, Role
 from wraft.core.wire.records import Step
 from wraft.testing.invariants.base import Durable
 

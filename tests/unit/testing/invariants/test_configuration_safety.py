@@ -15,7 +15,7 @@ from tests.unit.testing.invariants.support import (
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Send
 from wraft.core.consensus.log import Snapshot
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, Message, Removal, VoteReply
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.membership import ConfigurationSafety

@@ -12,7 +12,7 @@ from tests.unit.testing.invariants.support import (
 )
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Log, Snapshot
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.base import Durable
 from wraft.testing.invariants.quorums import Quorums

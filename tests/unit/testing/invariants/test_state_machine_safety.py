@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from tests.unit.testing.invariants.generations import NEW, recovered
 from tests.unit.testing.invariants.support import FakeMember, durable, entry, log
 from wraft.core.consensus.effects import Output
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.logs import StateMachineSafety
 

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
 from tests.waiting import eventually
+from wraft.core.types import COMMAND, NOOP, SKIPPED, Entry
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.entries import COMMAND, NOOP, SKIPPED, Entry
 from wraft.core.wire.messages import (
     AppendEntries,
     FetchLog,

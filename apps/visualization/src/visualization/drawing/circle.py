@@ -8,8 +8,7 @@ from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
 from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.types import COMMAND, CONFIGURATION, Entry, NodeId, Role
 from wraft.core.wire.messages import AppendEntries, Message
 
 SIZE: Final = 400

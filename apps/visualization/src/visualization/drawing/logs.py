@@ -6,7 +6,7 @@ from typing import Final
 from visualization.drawing.circle import colour, letter
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import content, name
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry
 
 SHOWN: Final = 11
 """How many entries fit on a phone."""

@@ -16,9 +16,8 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Input, OperationRequested, Proposed, Received
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import NodeId, Role
+from wraft.core.types import CONFIGURATION, Entry, NodeId, Role
 from wraft.core.wire.codec import decode_message, encode_message
-from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import ForwardedChange, MembersChange, Message
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.scripts.member import ScriptedMember

@@ -6,8 +6,7 @@ from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, entry, name, names
 from wraft.core.consensus.quorum import quorum_value
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry, NodeId, Role
 from wraft.core.wire.messages import AppendEntries, AppendReply
 
 _FOLLOWER = "wraft.core.consensus.follower"

@@ -6,8 +6,7 @@ from typing import Final
 from msgspec import Struct
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.types import NodeId
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.types import COMMAND, CONFIGURATION, Entry, NodeId
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,

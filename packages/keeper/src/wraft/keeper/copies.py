@@ -16,8 +16,7 @@ from msgspec import Struct
 
 from wraft.core import MsgpackDecoder
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
-from wraft.core.types import KEEPER_PREFIX, Index, NodeId, Term
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, KEEPER_PREFIX, Entry, Index, NodeId, Term
 from wraft.core.wire.messages import Header, InstallSnapshot, SnapshotReply
 from wraft.keeper.database import Database
 

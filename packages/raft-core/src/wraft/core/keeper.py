@@ -24,8 +24,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.membership.other_clusters import are_separate
-from wraft.core.types import Index, NodeId, Term, generation_of, is_credible
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry, Index, NodeId, Term, generation_of, is_credible
 from wraft.core.wire.messages import (
     ITEM_OVERHEAD,
     NO_HEADER,

@@ -1,10 +1,10 @@
-"""Basic types, the names of members, and the arithmetic of terms."""
+"""Basic types, log entries, the names of members, and the arithmetic of terms."""
 
 import re
 from enum import StrEnum
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Final, Literal, TypeAlias
 
-from msgspec import Meta
+from msgspec import Meta, Struct
 
 # Decoders enforce these ranges, so that no peer or client brings in what cannot be encoded later.
 
@@ -65,6 +65,33 @@ class Role(StrEnum):
 LEADER: Final = Role.LEADER
 FOLLOWER: Final = Role.FOLLOWER
 """For hot paths: on Python 3.11 a global name is 14 times faster than a member of an enum."""
+
+# --- entries, which have the same form in messages, records and snapshots -------------------------
+
+NOOP: Final = 0
+"""The first entry of each leader, which can commit earlier entries only with one of its own term
+(paper, 5.4.2 and 8)."""
+COMMAND: Final = 1
+CONFIGURATION: Final = 2
+SKIPPED: Final = 3
+"""Was a COMMAND until an operator skipped it (``journal.forcing``). Its commands fail."""
+
+EntryKind: TypeAlias = Literal[0, 1, 2, 3]
+
+
+class Entry(Struct, frozen=True, array_like=True, gc=False):
+    """One entry. Its kind says what ``data`` contains; a NOOP has at most a nonce.
+
+    ``time`` is when the leader appended a COMMAND (``driver.log_clock``). It is 0 if the State
+    takes no context.
+    """
+
+    index: Index
+    term: Term
+    kind: EntryKind
+    data: bytes
+    time: Time = 0
+
 
 # --- names --------------------------------------------------------------------------------------
 

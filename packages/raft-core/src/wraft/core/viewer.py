@@ -10,8 +10,7 @@ from wraft.core.driver.apply import apply_again, install
 from wraft.core.errors import RaftError
 from wraft.core.interfaces import State
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, Term
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, Index, Term
 
 S = TypeVar("S", bound=State[Any, Any])
 

@@ -20,8 +20,7 @@ from wraft.core.consensus.log import Snapshot, encode_snapshot, prepare_snapshot
 from wraft.core.consensus.membership.changes import apply_change, why_impossible
 from wraft.core.errors import Diverged
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
-from wraft.core.types import Index, Role, Term
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry, Index, Role, Term
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,

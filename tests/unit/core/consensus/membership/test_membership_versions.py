@@ -7,7 +7,7 @@ from tests.unit.core.support import ABC, Member
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import HeaderReceived, Output
-from wraft.core.wire.entries import CONFIGURATION
+from wraft.core.types import CONFIGURATION
 from wraft.core.wire.messages import Header
 
 

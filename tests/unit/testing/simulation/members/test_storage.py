@@ -5,7 +5,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Snapshot
 from wraft.core.journal.records import checkpoint_record, first_record, restore
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry
 from wraft.core.wire.records import Incarnation, Step, encode_record
 from wraft.testing.simulation.schedule import Schedule
 from wraft.testing.simulation.storage import SimulatedStorage

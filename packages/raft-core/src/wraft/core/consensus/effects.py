@@ -7,8 +7,7 @@ from msgspec import Struct
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
-from wraft.core.types import Index, NodeId, RequestId, Role, Term, WriteId
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry, Index, NodeId, RequestId, Role, Term, WriteId
 from wraft.core.wire.messages import Answer, Header, LogSurvey, Message, Operation, OperationReply
 from wraft.core.wire.records import Incarnation
 

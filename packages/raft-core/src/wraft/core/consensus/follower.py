@@ -9,8 +9,7 @@ from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import FOLLOWER, NodeId
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, FOLLOWER, Entry, NodeId
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,

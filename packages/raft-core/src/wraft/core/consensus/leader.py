@@ -19,8 +19,7 @@ from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import LEADER, NodeId
-from wraft.core.wire.entries import COMMAND, NOOP, Entry
+from wraft.core.types import COMMAND, LEADER, NOOP, Entry, NodeId
 from wraft.core.wire.messages import (
     NOT_LEADER,
     OVERLOADED,

@@ -10,9 +10,8 @@ from msgspec.structs import astuple
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
-from wraft.core.types import Index, NodeId, Term
+from wraft.core.types import Entry, Index, NodeId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import InstallSnapshot
 from wraft.core.wire.records import Incarnation
 

@@ -12,8 +12,7 @@ from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgre
 from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Index, NodeId
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry, Index, NodeId
 from wraft.core.wire.messages import AppendEntries, AppendReply, fitting
 
 LEARNER_INTERVAL: Final = 0.4

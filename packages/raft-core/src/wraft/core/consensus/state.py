@@ -24,8 +24,18 @@ from wraft.core.consensus.log import (
 )
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import FOLLOWER, LEADER, Index, NodeId, RequestId, Role, Term, WriteId
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import (
+    CONFIGURATION,
+    FOLLOWER,
+    LEADER,
+    Entry,
+    Index,
+    NodeId,
+    RequestId,
+    Role,
+    Term,
+    WriteId,
+)
 from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,

@@ -12,8 +12,15 @@ from wraft.core.driver.remote_clients import RemoteClients
 from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId, RequestId, begins_generation
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, SKIPPED, Entry
+from wraft.core.types import (
+    COMMAND,
+    CONFIGURATION,
+    SKIPPED,
+    Entry,
+    NodeId,
+    RequestId,
+    begins_generation,
+)
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 

@@ -21,8 +21,19 @@ from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait, latest_configuration
 from wraft.core.state_machine.sessions import decode_session_commands
-from wraft.core.types import MAX_NAME, Index, NodeId, Term, generation_of, next_generation
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, NOOP, SKIPPED, Entry
+from wraft.core.types import (
+    COMMAND,
+    CONFIGURATION,
+    MAX_NAME,
+    NOOP,
+    SKIPPED,
+    Entry,
+    Index,
+    NodeId,
+    Term,
+    generation_of,
+    next_generation,
+)
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 _log = logging.getLogger("wraft.core")

@@ -14,8 +14,7 @@ from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import Journal
-from wraft.core.types import MAX_COUNT, NodeId, Term, generation_of
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, MAX_COUNT, Entry, NodeId, Term, generation_of
 from wraft.core.wire.records import (
     CheckpointRecord,
     Identity,

@@ -30,8 +30,7 @@ from wraft.core.journal.records import (
     synced_record,
 )
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId
-from wraft.core.wire.entries import CONFIGURATION
+from wraft.core.types import CONFIGURATION, NodeId
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 MAX_NONCES: Final = 8

@@ -29,7 +29,7 @@ from typing import (
 import msgspec
 from msgspec import DecodeError, Struct, inspect
 
-from wraft.core.wire.entries import EntryKind
+from wraft.core.types import EntryKind
 
 T = TypeVar("T")
 

@@ -11,9 +11,18 @@ from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
 import msgspec
 from msgspec import Struct
 
-from wraft.core.types import Count, FirstNumber, Index, Name, NodeId, Requester, RequestId, Term
+from wraft.core.types import (
+    Count,
+    Entry,
+    FirstNumber,
+    Index,
+    Name,
+    NodeId,
+    Requester,
+    RequestId,
+    Term,
+)
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.entries import Entry
 
 # --- elections, entries, snapshots and reads ------------------------------------------------------
 

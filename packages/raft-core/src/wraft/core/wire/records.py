@@ -11,14 +11,13 @@ import msgspec
 from msgspec import Struct
 
 from wraft.core.errors import JournalDamaged, UnsupportedVersion
-from wraft.core.types import Index, NodeId, Term
+from wraft.core.types import Entry, Index, NodeId, Term
 from wraft.core.wire.decoding import (
     MsgpackDecoder,
     entry_kinds,
     find_newer,
     tags_of,
 )
-from wraft.core.wire.entries import Entry
 
 
 class Incarnation(Struct, frozen=True, array_like=True, gc=False):

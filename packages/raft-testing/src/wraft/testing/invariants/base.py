@@ -12,8 +12,7 @@ from wraft.core.consensus.effects import Output
 from wraft.core.consensus.extensions.amnesia import Amnesia
 from wraft.core.consensus.log import Log, Snapshot, decode_snapshot
 from wraft.core.consensus.state import Leadership
-from wraft.core.types import Index, NodeId, Role, Term
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, Index, NodeId, Role, Term
 from wraft.core.wire.messages import Message
 from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
 

@@ -4,8 +4,7 @@ from collections.abc import Sequence
 
 from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.consensus.log import Snapshot
-from wraft.core.types import Index, NodeId, Role, Term, generation_of
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry, Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.messages import AppendReply, Message, SnapshotReply
 from wraft.testing.invariants.base import Durable, Invariant, Members, MemberView
 

@@ -5,8 +5,7 @@ from collections import defaultdict
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.consensus.log import Restored
-from wraft.core.types import Index, NodeId, Role, Term, generation_of
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.messages import AppendReply, VoteReply
 from wraft.testing.invariants.base import Durable, Invariant, InvariantViolated, MemberView
 

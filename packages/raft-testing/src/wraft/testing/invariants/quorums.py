@@ -18,8 +18,7 @@ from collections.abc import Collection
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
-from wraft.core.types import Index, NodeId, Role, Term
-from wraft.core.wire.entries import CONFIGURATION
+from wraft.core.types import CONFIGURATION, Index, NodeId, Role, Term
 from wraft.testing.invariants.base import Durable, DurableStates, Invariant, MemberView
 
 

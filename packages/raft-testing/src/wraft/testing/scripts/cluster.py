@@ -28,9 +28,8 @@ from wraft.core.consensus.effects import (
     Received,
 )
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import Index, NodeId, RequestId, Role, Term
+from wraft.core.types import COMMAND, CONFIGURATION, Entry, Index, NodeId, RequestId, Role, Term
 from wraft.core.wire.codec import decode_message, encode_message
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     Answer,
     ForwardedChange,

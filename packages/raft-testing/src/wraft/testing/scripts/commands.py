@@ -16,8 +16,7 @@ import msgspec
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Received
 from wraft.core.errors import RaftError
-from wraft.core.types import NodeId, RequestId, Term
-from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.types import COMMAND, Entry, NodeId, RequestId, Term
 from wraft.core.wire.messages import Message
 from wraft.testing.scripts import notation
 from wraft.testing.scripts.cluster import ScriptedCluster

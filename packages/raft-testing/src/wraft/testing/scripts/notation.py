@@ -11,7 +11,7 @@ import msgspec
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.raft import Raft
-from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
+from wraft.core.types import CONFIGURATION, NOOP, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     DONE,

@@ -25,9 +25,17 @@ from wraft.core.errors import JournalDamaged, Superseded
 from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core.keeper import KeeperReply
 from wraft.core.state_machine.introspection import supported_version
-from wraft.core.types import KEEPER_PREFIX, NodeId, Role, generation_of, is_keeper, name_of
+from wraft.core.types import (
+    CONFIGURATION,
+    KEEPER_PREFIX,
+    Entry,
+    NodeId,
+    Role,
+    generation_of,
+    is_keeper,
+    name_of,
+)
 from wraft.core.wire.codec import decode_any_message
-from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendEntries, DigestVerdict, DriverMessage, FetchReply, Header
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.invariants import Invariants, InvariantViolated

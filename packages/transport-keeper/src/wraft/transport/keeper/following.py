@@ -21,9 +21,8 @@ from wraft.core.consensus import log
 from wraft.core.consensus.log import IncomingSnapshot
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.types import Index, Term
+from wraft.core.types import CONFIGURATION, Entry, Index, Term
 from wraft.core.wire.codec import decode_any_message, decode_header
-from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import FetchReply, InstallSnapshot
 from wraft.transport.common import retry_delay
 from wraft.transport.common.cluster_key import ViewKey

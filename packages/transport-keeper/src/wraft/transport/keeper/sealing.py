@@ -18,8 +18,7 @@ import msgspec
 from msgspec.structs import replace
 
 from wraft.core.keeper import KeeperReply, KeeperRequest
-from wraft.core.types import Term, generation_of
-from wraft.core.wire.entries import Entry
+from wraft.core.types import Entry, Term, generation_of
 from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot
 from wraft.transport.common.cluster_key import VIEW_SECRET_BYTES, ViewKey, key_bytes
 from wraft.transport.keeper.frames import SEAL_BYTES

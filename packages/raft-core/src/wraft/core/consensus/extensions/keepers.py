@@ -21,8 +21,7 @@ from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgr
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import Diverged
-from wraft.core.types import Index, NodeId, Term, is_keeper
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.types import NOOP, Entry, Index, NodeId, Term, is_keeper
 from wraft.core.wire.messages import AppendEntries, FetchLog
 
 MAX_TERM_STARTS: Final = 256

@@ -21,8 +21,7 @@ from wraft.core.consensus.effects import Bootstrap
 from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.extensions.state_versions import version_of
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import NodeId
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, NodeId
 from wraft.core.wire.messages import (
     LogSummary,
     LogSurvey,

@@ -25,8 +25,7 @@ from wraft.core.consensus.membership.automatic import next_configuration, next_l
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
 from wraft.core.consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core.types import NodeId, is_keeper
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.types import CONFIGURATION, Entry, NodeId, is_keeper
 from wraft.core.wire.messages import (
     DONE,
     REFUSED,

@@ -6,8 +6,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused
 from wraft.core.journal.records import restore
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, NodeId, Role, generation_of
-from wraft.core.wire.entries import COMMAND
+from wraft.core.types import COMMAND, Index, NodeId, Role, generation_of
 from wraft.testing.invariants.membership import check_forced_cluster
 from wraft.testing.offline_storage import OfflineStorage, recover
 from wraft.testing.simulation.actors.base import Actor
