@@ -99,7 +99,7 @@ AMNESIA_BUGS = (
         "amnesia.set_goal(",
         "raft.amnesia.memory_epochs.pop(peer, 0); amnesia.set_goal(",
         (),
-        "amnesia",
+        shown_by="test_the_memory_epoch_of_a_peer_is_still_known_in_the_next_term",
     ),
     Bug(
         "a recovering member commits lost entries after a ForwardReply",

@@ -7,10 +7,6 @@ import pytest
 
 from tests.unit.core.support import Member, append, leadership_of, sent
 from wraft.core.consensus.effects import Proposed, Write
-from wraft.core.consensus.extensions.amnesia import (
-    set_goal,
-)
-from wraft.core.consensus.progress import PeerProgress
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered
 from wraft.core.wire.records import Incarnation
@@ -84,10 +80,12 @@ def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
     assert member.raft.amnesia.recovering_members == set()
 
 
-def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
+def test_the_memory_epoch_of_a_peer_is_still_known_in_the_next_term() -> None:
     member = leader()
     reply(member, 4, epoch=3)
-    progress = leadership_of(member.raft).progress["b"] = PeerProgress(5, member.now)
-    set_goal(member.raft, leadership_of(member.raft), "b")
+    member.follow("c", term=member.raft.term + 1)
+    progress = leadership_of(member.lead().raft).progress["b"]
     reply(member, 4, epoch=2, recovering=False)
-    assert (member.raft.amnesia.memory_epochs["b"], progress.match_index) == (3, 0)
+    assert progress.match_index == 0
+    reply(member, 4, epoch=3, recovering=False)
+    assert progress.match_index == 4
