@@ -72,8 +72,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a page saves an empty state before a repair",
         "test_windows_with_a_random_state_say_so_and_offer_their_own",
         "web/shell/member_runner.py",
-        "keep(self._node.state, self._page.make_state(), reason)",
-        "keep(self._page.make_state(), self._node.state, reason)",
+        "keep_corrupt(node.state)",
+        "keep_corrupt(page.make_state())",
     ),
     # The context of a command
     Mutant(

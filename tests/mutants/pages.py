@@ -116,7 +116,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "each new change hides that an earlier one waits",
         "test_the_status_bar_does_not_say_saved_while_changes_wait",
-        "web/shell/member_display.py",
+        "web/shell/window_member.py",
         "for change in waiting)\n",
         "for change in waiting[-1:])\n",
     ),
@@ -190,9 +190,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a saved file names its link",
         "test_a_saved_file_opens_as_a_new_list_that_others_can_join",
-        "web/shell/member_runner.py",
+        "web/shell/member_display.py",
         "document.download(text)",
-        'document.download(text.replace("{", f\'{{"link": "{self.key}",\', 1))',
+        'document.download(text.replace("{", f\'{{"link": "{self.store.key}",\', 1))',
     ),
     Mutant(
         "a file has JSON that reads back as another state",
@@ -240,22 +240,22 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a repair continues although the state was not kept",
         "test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it",
-        "web/shell/member_runner.py",
+        "web/shell/old_versions.py",
         'raise StorageFull("this browser has no space for it")',
-        "self._redraw()",
+        "self.draw()",
     ),
     Mutant(
         "an unreadable snapshot is taken for an unreadable entry",
         "test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state",
-        "web/shell/member_runner.py",
+        "web/shell/old_versions.py",
         "is not None and not status.applied_index",
         "is not None and status.applied_index",
     ),
     Mutant(
         "the state of a clone is not kept",
         "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
-        "web/shell/member_runner.py",
-        ' and self._keep_state("cloned")',
+        "web/shell/old_versions.py",
+        ' and self.keep(node.state, "cloned")',
         "",
     ),
     Mutant(

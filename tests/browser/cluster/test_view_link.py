@@ -22,7 +22,10 @@ def link_to_view(window: Window) -> str:
     window.by_id("link-to-view").click()
     window.picture("invitation")
     link = window.by_id("invite-link").input_value()
-    expect(window.by_id("copy-link")).to_have_attribute("data-text", link)
+    window.page.evaluate("() => { navigator.clipboard.writeText = async (text) => copied = text }")
+    window.by_id("copy-link").click()
+    expect(window.by_id("copy-link")).to_have_text("Copied")
+    assert window.page.evaluate("copied") == link
     expect(window.by_id("other-windows")).to_be_hidden()
     assert key not in link
     window.by_id("close-invite").click()

@@ -214,7 +214,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, "room.observe(draw)\nawait room.do.clap()")
     before = python(ben, "room.me.id")
 
-    python(ann, f"await room._tab.runner._node.admin.change_members(remove=['{before}'])")
+    python(ann, f"await room._tab.display.node.admin.change_members(remove=['{before}'])")
     expect(ben.locator("#status")).to_contain_text("This device was removed.")
     python(ann, "await room.keep()\nawait room.do.clap()\nawait room.close()")
 

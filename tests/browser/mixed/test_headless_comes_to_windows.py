@@ -33,7 +33,9 @@ def member_and_windows(
     member.start(link)
     for window in windows:
         window.wait_for("running")
+        window.by_id("invite").click()
         expect(window.by_id("process-here")).to_contain_text("is here and keeps this list")
+        window.by_id("close-invite").click()
     member.wait_for(role="leader", settled=True)
     return member, windows
 

@@ -19,7 +19,9 @@ def test_a_damaged_link_is_repaired_or_explained(running: Page) -> None:
     page = running
     page.get_by_test_id("add-1").click()
     expect(page.get_by_test_id("total")).to_have_text("1")
+    page.get_by_test_id("invite").click()
     link = page.get_by_test_id("invite-link").input_value()
+    page.get_by_test_id("close-invite").click()
     assert link == page.url
     start, _, end = link.partition("#")
     page.get_by_test_id("overview").click()

@@ -14,7 +14,7 @@ KEY = "0123456789abcdef0123456789abcdef"
 COPY_TWICE = """button => new Promise((resolve) => {
     const labels = [];
     new MutationObserver(() => labels.push(button.textContent) === 2 && resolve(labels))
-        .observe(button, { childList: true });
+        .observe(button, { characterData: true, subtree: true });
     button.click();
     button.click();
 })"""

@@ -171,6 +171,20 @@ def test_a_field_that_appears_gets_the_focus_and_goes_without_a_blur(page: Page)
     assert calls(page) == [True], "mounted once, in the page"
 
 
+def test_a_dialog_takes_the_focus_and_gives_it_back(page: Page) -> None:
+    ask = page.get_by_role("button", name="Ask")
+    for by_escape in True, False:
+        ask.press("Enter")
+        expect(page.locator("dialog:modal").get_by_text("No")).to_be_focused()
+        if by_escape:
+            page.keyboard.press("Escape")
+        else:
+            change(page, asking=False)
+        change(page, title="Drawn again")
+        expect(page.locator("dialog")).to_be_hidden()
+        expect(ask).to_be_focused()
+
+
 def test_async_raw_and_failing_handlers(page: Page) -> None:
     page.get_by_role("button", name="Later").click()
     expect(page.get_by_label("Title")).to_have_value("Later")

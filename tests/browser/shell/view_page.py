@@ -11,7 +11,7 @@ from wraft.web import App
 from wraft.web import html as h
 
 state = SimpleNamespace(rows=["a", "b", "c"], title="Plan", done=False, editing=False, echo="")
-state.joined = False
+state.joined = state.asking = False
 calls: list[object] = []
 
 
@@ -86,6 +86,12 @@ def view(state: Any, _room: Any) -> h.Element:
         ),
         second_form(joined=state.joined),
         h.button("Edit", on_click=lambda: change(editing=True)),
+        h.button("Ask", on_click=lambda: change(asking=True)),
+        h.dialog(
+            state.asking and (h.button("Yes"), h.button("No", autofocus=True)),
+            modal=state.asking,
+            on_close=lambda: change(asking=False),
+        ),
         h.button("Later", on_click=later),
         h.button("Fail", on_click=lambda: 1 / 0),
         h.figure(on_mount=lambda node: node.append("by hand")),

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from typing import Any
+from unittest.mock import Mock
 
 from bench.load.runner import Runner
 from bench.measurement.result import Result
@@ -15,7 +16,9 @@ from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
 from wraft.core import Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.storage.localstorage.fake import FakeArea
 from wraft.web.shell.window_member import WindowMember
+from wraft.web.storage.cluster_store import ClusterStore
 
 KEY = "0123456789abcdef0123456789abcdef"
 
@@ -34,10 +37,11 @@ class Member:
             config=QUICK,
             bootstrap=bootstrap,
         )
-        self.shown_errors: list[Exception] = []
+        self.document = Mock()
         self.results: list[Result] = []
+        store = ClusterStore(FakeArea(), Mock(), "bench", KEY)
         internals: Any = None  # a run does not use them
-        self.window = WindowMember(self.node, KEY, "/", self.shown_errors.append, internals)
+        self.window = WindowMember(self.document, self.node, store, "/", internals)
         self.runner: Runner
 
     @property

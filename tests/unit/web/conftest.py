@@ -1,10 +1,17 @@
-"""The elements of a page, for all tests here."""
+"""A page without a browser, for all tests here."""
 
 import pytest
 
-from tests.unit.web.fake_page import FakePage
+from tests.unit.web.fake_page import FakePage, FakeRoot
+from wraft.web import document
+from wraft.web.page.settings import Settings
+
+
+@pytest.fixture(autouse=True)
+def roots(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(document, "Root", FakeRoot)
 
 
 @pytest.fixture
-def html() -> FakePage:
-    return FakePage()
+async def html() -> FakePage:
+    return FakePage(Settings("counter", "counter:CounterApp", "counter"))

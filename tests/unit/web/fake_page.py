@@ -1,153 +1,116 @@
-"""The elements of `page.html` without a browser."""
+"""The page around an app without a browser. Tests read and click what its views return."""
 
 from __future__ import annotations
 
-import re
+import asyncio
+import inspect
 from collections.abc import Callable, Iterator
-from html.parser import HTMLParser
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
-from wraft.web.builder.pages import static_part
-from wraft.web.page.document import ShellDocument
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.web.document import Document
+from wraft.web.html import Child, Element, Node, nodes
+from wraft.web.page.settings import Settings
+from wraft.web.testing import _check_keys, _text
+from wraft.web.view import call_handler
 
-_EMPTY = {"img", "input", "link", "meta"}
-_SELECTOR = re.compile(r"(\w+)?(?:#([\w-]+))?(?:\[([\w-]+)(?:=\"([^\"]*)\")?\])?")
+
+class FakeRoot:
+    """A `wraft.web.view.Root` that keeps what was drawn last."""
+
+    def __init__(self, _element: object, view: Callable[[], Child], **callbacks: Any) -> None:
+        self._view = view
+        self._refresh = callbacks["refresh"]
+        self.shown: list[Node] = []
+        self.drawings = 0
+
+    def draw(self) -> None:
+        self.shown = nodes([self._view()])
+        self.drawings += 1
+        _check_keys(self.shown)
+
+    def fire(self, page: Document, element: Element, kind: str, value: object) -> None:
+        result = call_handler(element, kind, value, None)
+        if inspect.iscoroutine(result):
+            page.spawn(result).add_done_callback(lambda _: self._refresh())
+        self.draw()
 
 
-class Element:
-    """An element as far as the shell uses it."""
+class FakePage(Document):
+    """The fixture `roots` gives it a `FakeRoot` for each region."""
 
-    def __init__(self, tag: str, **attributes: str) -> None:
-        self.tagName = tag.upper()
-        self.attributes = attributes
-        self.hidden = "hidden" in attributes
-        self.checked = "checked" in attributes
-        self.disabled = self.focused = self.open = False
-        self.value = self.media = ""
-        self.nodes: list[Element | str] = []
-        self.listeners: dict[str, Callable[[Any], None]] = {}
-        self.dataset = SimpleNamespace(
-            **{name[5:]: value for name, value in attributes.items() if name.startswith("data-")}
+    _roots: Any
+
+    def __init__(self, settings: Settings, tab_area: FakeArea | None = None) -> None:
+        self.app_root = Mock()
+        dom = Mock(title="counter", hidden=False, getElementById=lambda _: self.app_root)
+        window = SimpleNamespace(
+            name="",
+            origin="http://a.localhost",
+            location=Mock(protocol="http:", hostname="a.localhost", port="", pathname="/counter/"),
+            navigator=SimpleNamespace(userAgent="", onLine=True),
+            document=dom,
+            sessionStorage=tab_area or FakeArea(),
+            JSON=Mock(),
         )
+        self.screens = Mock()
+        super().__init__(settings, window, self.screens)
+
+    def _all(self, *, hidden: bool) -> Iterator[tuple[FakeRoot, Element]]:
+        def below(node: Node) -> Iterator[Element]:
+            if isinstance(node, Element) and (hidden or not node.attributes.get("hidden")):
+                yield node
+                yield from below(node.children)
+            for child in node if isinstance(node, list) else ():
+                yield from below(child)
+
+        return ((root, one) for root in self._roots.values() for one in below(root.shown))
+
+    def all(self, name: str, *, hidden: bool = False) -> list[Element]:
+        """The visible elements with this `data-testid`."""
+        found = (one for _, one in self._all(hidden=hidden))
+        return [one for one in found if one.attributes.get("data-testid") == name]
+
+    def tags(self, tag: str) -> list[Element]:
+        """The visible elements of this kind."""
+        return [one for _, one in self._all(hidden=False) if one.tag == tag]
+
+    def is_shown(self, name: str) -> bool:
+        return bool(self.all(name))
+
+    def text(self, name: str) -> str:
+        """The text of an element, also in the closed panel; "" if there is none."""
+        return " ".join(_text(one.children) for one in self.all(name, hidden=True))
+
+    def rows(self) -> list[str]:
+        """The texts of the visible list items."""
+        return [_text(one) for one in self.tags("li")]
+
+    def fire(self, element: Element, kind: str, value: object = None) -> None:
+        root = next(root for root, one in self._all(hidden=False) if one is element)
+        root.fire(self, element, kind, value)
+
+    def click(self, *names: str) -> None:
+        """Click the first visible element with each `data-testid`."""
+        for name in names:
+            assert self.is_shown(name), f"{name} is not shown"
+            element = self.all(name)[0]
+            kind = "click" if "click" in element.handlers else "change"
+            self.fire(element, kind, element.attributes.get("value"))
+
+    def submit(self, **fields: object) -> None:
+        (form,) = self.tags("form")
+        self.fire(form, "submit", fields)
+
+    async def finish(self) -> None:
+        """Wait for the tasks of the page."""
+        while self._tasks:
+            await asyncio.gather(*self._tasks)
+            await asyncio.sleep(0)
 
     @property
-    def className(self) -> str:
-        return self.attributes.get("class", "")
-
-    @className.setter
-    def className(self, value: str) -> None:
-        self.attributes["class"] = value
-
-    @property
-    def textContent(self) -> str:
-        return "".join(one if isinstance(one, str) else one.textContent for one in self.nodes)
-
-    @textContent.setter
-    def textContent(self, text: str) -> None:
-        self.nodes = [text]
-
-    def setAttribute(self, name: str, value: str) -> None:
-        self.attributes[name] = value
-
-    def removeAttribute(self, name: str) -> None:
-        self.attributes.pop(name, None)
-
-    def append(self, *nodes: Element | str) -> None:
-        self.nodes += nodes
-
-    def replaceChildren(self, *nodes: Element | str) -> None:
-        self.nodes = [*nodes]
-
-    def focus(self) -> None:
-        self.focused = True
-
-    def select(self) -> None:
-        self.focused = True
-
-    def showModal(self) -> None:
-        self.open = True
-
-    def close(self) -> None:
-        self.open = False
-
-    def all(self) -> Iterator[Element]:
-        """This element and all below it."""
-        yield self
-        for node in self.nodes:
-            if isinstance(node, Element):
-                yield from node.all()
-
-    def querySelectorAll(self, selector: str) -> list[Element]:
-        match = _SELECTOR.fullmatch(selector)
-        assert match is not None, selector
-        tag, name, attribute, value = match.groups()
-        return [
-            one
-            for one in self.all()
-            if (tag is None or one.tagName == tag.upper())
-            and (name is None or one.attributes.get("id") == name)
-            and (attribute is None or attribute in one.attributes)
-            and (value is None or one.attributes.get(attribute or "") == value)
-        ]
-
-    def querySelector(self, selector: str) -> Element | None:
-        return next(iter(self.querySelectorAll(selector)), None)
-
-
-class FakePage(HTMLParser):
-    """JavaScript's `document` of an app's page, and the shell's part of it as `shell`."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.hidden = False
-        self.title = "counter"
-        self.defaultView = SimpleNamespace(navigator=SimpleNamespace(onLine=True))
-        self.documentElement = Element("html")
-        self._open = [self.documentElement]
-        self.feed(static_part("page.html").decode())
-        self.shell = ShellDocument(self, make, listen)
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        element = Element(tag, **{name: value or "" for name, value in attrs})
-        self._open[-1].append(element)
-        if tag not in _EMPTY:
-            self._open.append(element)
-
-    def handle_endtag(self, tag: str) -> None:
-        self._open.pop()
-
-    def handle_data(self, data: str) -> None:
-        self._open[-1].append(data)
-
-    def getElementById(self, name: str) -> Any:
-        return self.documentElement.querySelector(f"#{name}")
-
-    def querySelectorAll(self, selector: str) -> list[Element]:
-        return self.documentElement.querySelectorAll(selector)
-
-    def find(self, kind: str, name: str) -> Any:
-        """The element with `data-<kind>="<name>"`."""
-        return self.shell.find(kind, name)
-
-    def text(self, testid: str) -> str:
-        """The text of the element with this `data-testid`."""
-        text: str = self.find("testid", testid).textContent
-        return text
-
-    def buttons(self, action: str) -> list[Any]:
-        """The buttons that set off this action."""
-        return self.documentElement.querySelectorAll(f'button[data-action="{action}"]')
-
-
-def make(tag: str, class_name: str, *children: Any, **attributes: str) -> Any:
-    """`wraft.web.elements.make`."""
-    names = {name.rstrip("_").replace("_", "-"): value for name, value in attributes.items()}
-    element = Element(tag, **{"class": class_name}, **names)
-    element.append(*children)
-    return element
-
-
-def listen(element: Any, kind: str, handler: Callable[[Any], None]) -> None:
-    """`wraft.web.elements.listen`."""
-    element.listeners[kind] = handler
+    def lines(self) -> list[str]:
+        """The messages that are shown."""
+        return [_text(one.children[0]) for one in self.tags("p") if one.key is not None]

@@ -36,7 +36,7 @@ async def test_a_result_matches_the_replicated_state(place: int, outstanding: in
         assert result.after.voters == (A, B, C)
         assert result.before.writes == before
         assert result.settings["election_timeout"] == member.node.config.election_timeout
-        assert member.shown_errors == []
+        member.document.messages.show.assert_not_called()
 
 
 # --- faults ---------------------------------------------------------------------------------------

@@ -50,11 +50,15 @@ def test_a_majority_needs_connected_voters_that_lost_no_data(
 
 def test_a_new_cluster_is_offered_after_a_while_and_withdrawn_at_once(alone: Status) -> None:
     watch = MajorityWatch(lambda: None)
-    assert not watch.update(alone, 100.0)
-    assert not watch.update(alone, 100.0 + OFFER_AFTER - 0.1)
-    assert watch.update(alone, 100.0 + OFFER_AFTER)
-    assert not watch.update(make_status(), 101.0 + OFFER_AFTER)
-    assert not watch.update(alone, 102.0 + OFFER_AFTER)
+    for status, now, offers in (
+        (alone, 100.0, False),
+        (alone, 100.0 + OFFER_AFTER - 0.1, False),
+        (alone, 100.0 + OFFER_AFTER, True),
+        (make_status(), 101.0 + OFFER_AFTER, False),
+        (alone, 102.0 + OFFER_AFTER, False),
+    ):
+        watch.update(status, now)
+        assert watch.offers is offers
 
 
 @pytest.mark.parametrize(

@@ -5,10 +5,12 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import PeerLogSummary, Status
 from wraft.web.administration.lost_majority import (
+    describe_offer,
     member_logs,
-    new_cluster_offer,
     new_cluster_question,
 )
+from wraft.web.html import nodes
+from wraft.web.testing import _text
 
 
 @pytest.fixture
@@ -38,8 +40,8 @@ def test_the_member_with_the_newest_log_is_recommended(
 ) -> None:
     status = make_status(leader=None, connected=("b",), log_summaries={"b": log})
     assert {log.node_id for log in member_logs(status) if log.newest} == newest
-    advice = new_cluster_offer(status).advice
-    assert advice.startswith("No device" if "a" in newest else "Device b has a newer copy")
+    advice = "No device that is here" if "a" in newest else "Device b has a newer copy"
+    assert advice in _text(nodes([describe_offer(status, str)]))
 
 
 def test_a_non_member_is_never_recommended() -> None:

@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
 from types import SimpleNamespace
 from typing import Any, cast
+from unittest.mock import AsyncMock, Mock
 
 import anyio
-import anyio.lowlevel
 import pytest
 
 from tests.unit.statuses import make_status
-from tests.unit.web.shell.browser import Browser
-from wraft.core import Status
+from tests.unit.web.fake_page import FakePage
+from wraft.core import PeerStatus, Status
 from wraft.web.administration.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web.administration.panel import (
-    BRIEF,
     STORAGE_INTERVAL,
     AdministrationPanel,
     AfterStop,
 )
+from wraft.web.html import Child
+from wraft.web.page.messages import BRIEF
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
 
@@ -48,94 +48,72 @@ class Node:
 
 
 class Window:
-    """A panel with its page."""
+    """An open panel."""
 
-    def __init__(self, status: Status, *, local_space: int | None = None) -> None:
+    def __init__(self, page: FakePage, status: Status, *, local_space: int | None = None) -> None:
         self.node = Node(status)
-        browser = Browser()
-        self.page = browser.page
-        self.now = 100.0
-        self.tasks: list[Coroutine[Any, Any, None]] = []
-        self.timers: list[tuple[float, Callable[[], None]]] = []
+        self.page = page
         self.restarts: list[AfterStop] = []
-        self.persistence_requests = 0
-        self.names: dict[str, str] = {}
-        self.messages = browser.services.messages
-        self.dialog = browser.services.dialog
-        self.storage_manager = browser.services.storage_manager
-        services: Any = browser.services
-        services.spawn = self.tasks.append
-        services.call_later = lambda seconds, callback: self.timers.append((seconds, callback))
-        services.request_persistence = self._request_persistence
+        self.measure = Mock(return_value=local_space)
         self.panel = AdministrationPanel(
+            page,
             cast("Any", self.node),
-            services,
-            redraw=lambda: None,
             restart=self.restarts.append,
-            local_space=lambda: local_space,
-            with_names=lambda text: self.names.get(text, text),
+            local_space=self.measure,
+            with_names=str,
             keep_copy=lambda: False,
-            clock=lambda: self.now,
+            on_removed=lambda: None,
         )
+        page.show("bar", self._view)
+        page.click("panel-toggle")
 
-    def _request_persistence(self) -> None:
-        self.persistence_requests += 1
+    def _view(self) -> Child:
+        panel, status = self.panel, self.node.current
+        return panel.banners(status), panel.view(status, (), print), panel.toggle()
 
-    def wait(self, seconds: float) -> None:
+    async def wait(self, seconds: float) -> None:
         for _ in range(int(seconds * 2)):
-            self.now += 0.5
             self.panel.poll(self.node.current)
-        self.panel.draw(self.node.current)
-
-    def click(self, action: str) -> None:
-        """Click the first button with this action."""
-        button = self.page.buttons(action)[0]
-        self.panel.act(action, lambda name: str(getattr(button.dataset, name)))
-
-    async def run_tasks(self) -> None:
-        for task in self.tasks:
-            await task
-        self.tasks.clear()
-
-    def drop_tasks(self) -> None:
-        for task in self.tasks:
-            task.close()
-        self.tasks.clear()
-
-    def is_shown(self, part: str) -> bool:
-        return self.page.shell.is_shown(part)
-
-    @property
-    def asks(self) -> bool:
-        return bool(self.page.find("part", "question").open)
-
-    @property
-    def texts(self) -> list[str]:
-        return [message.text for message in self.messages.messages]
+            await anyio.sleep(0.5)
 
 
 @pytest.fixture
-def alone() -> Window:
+async def alone(html: FakePage) -> Window:
     """One of three members; the others have been gone for long enough."""
-    window = Window(make_status(leader=None, connected=()))
-    window.wait(OFFER_AFTER + 1)
-    window.drop_tasks()
+    window = Window(html, make_status(leader=None, connected=()))
+    await window.wait(OFFER_AFTER + 1)
     return window
 
 
-def test_a_new_cluster_is_offered_and_needs_a_confirmation(alone: Window) -> None:
-    assert (alone.is_shown("new-cluster"), alone.is_shown("lost")) == (True, False)
-    alone.wait(ASK_AFTER)
-    alone.drop_tasks()
-    assert alone.is_shown("lost")
-    assert alone.page.find("field", "logs").textContent.startswith("This devicechanges")
-    alone.click("new-cluster")
-    assert alone.is_shown("panel")
-    alone.click("force-new-cluster")
-    alone.dialog.answer(confirmed=False)
+async def test_each_known_node_is_listed_once(html: FakePage) -> None:
+    status = make_status(
+        outgoing=("a", "old"),
+        learners=("new",),
+        connected=("b", "new", "other"),
+        progress={"b": PeerStatus(6, 7, 1, "replicate")},
+        recovering_members=("b",),
+    )
+    assert Window(html, status).page.rows() == [
+        "This device (a) leader, connected",
+        "b voter, connected, recovers lost data, has 6, next 7, 1 in flight",
+        "c voter, not connected",
+        "old leaving, not connected",
+        "new learner, connected",
+        "other not a member yet, connected",
+    ]
+
+
+async def test_a_new_cluster_is_offered_and_needs_a_confirmation(
+    alone: Window, html: FakePage
+) -> None:
+    assert (html.is_shown("new-cluster-title"), html.is_shown("lost")) == (True, False)
+    html.click("panel-toggle")
+    await alone.wait(ASK_AFTER)
+    assert html.text("logs").startswith("This device changes")
+    html.click("new-cluster-options", "force-new-cluster", "cancel")
+    assert html.tags("details")[0].attributes["open"]
     assert alone.restarts == []
-    alone.click("force-new-cluster")
-    alone.dialog.answer(confirmed=True)
+    html.click("force-new-cluster", "confirm")
     assert alone.restarts == [AfterStop.FORCE_NEW_CLUSTER]
 
 
@@ -147,104 +125,81 @@ def test_a_new_cluster_is_offered_and_needs_a_confirmation(alone: Window) -> Non
         ({"leader": None, "removed": True, "problem": "removed"}, "This device has stopped"),
     ],
 )
-def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
-    alone: Window, changes: dict[str, object], text: str
+async def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
+    alone: Window, html: FakePage, changes: dict[str, object], text: str
 ) -> None:
-    alone.click("force-new-cluster")
+    html.click("force-new-cluster")
     alone.node.current = make_status(**changes)
-    alone.dialog.answer(confirmed=True)
+    html.click("confirm")
     assert alone.restarts == []
-    assert alone.texts[0].startswith(text)
-    ((seconds, callback),) = alone.timers
-    callback()
-    assert (seconds, alone.texts) == (BRIEF, [])
-    alone.wait(0.5)
-    assert not alone.is_shown("new-cluster")
+    await alone.wait(BRIEF - 1)
+    assert html.lines[0].startswith(text)
+    assert not html.is_shown("new-cluster-title")
+    await alone.wait(2)
+    assert html.lines == []
 
 
-def test_a_removed_member_can_join_again() -> None:
-    window = Window(make_status(leader=None, removed=True, problem="it was removed"))
-    window.panel.draw(window.node.current)
-    assert window.is_shown("removed")
-    for confirmed in (False, True):
-        window.click("rejoin")
+async def test_a_removed_member_can_join_again(html: FakePage) -> None:
+    window = Window(html, make_status(leader=None, removed=True, problem="it was removed"))
+    for answer in "cancel", "confirm":
+        html.click("rejoin")
         assert window.restarts == []
-        window.panel._services.dialog.answer(confirmed=confirmed)
+        html.click(answer)
     assert window.restarts == [AfterStop.REJOIN]
 
 
-async def test_a_missing_member_is_replaced_after_a_confirmation() -> None:
-    window = Window(make_status(**X_LEARNS))
-    panel, page, node = window.panel, window.page, window.node
-    panel.draw(node.current)
-    (button,) = page.buttons("replace")
-    window.click("replace")
-    window.dialog.answer(confirmed=True)
-    async with anyio.create_task_group() as tasks:
-        tasks.start_soon(window.run_tasks)
-        while not node.changes:
-            await anyio.lowlevel.checkpoint()
-        panel.draw(node.current)
-        assert page.buttons("replace") == [button], "a redraw keeps the element"
-        assert button.textContent == "Replacing with x…"
-        window.click("remove")
-        assert not window.asks, "one change at a time"
-        node.released.set()
-    assert node.changes == [{"c": "x"}]
-    assert window.texts[-1] == "x has replaced c."
-    panel.draw(node.current)
-    assert button.textContent == "Replace with x"
+async def test_a_missing_member_is_replaced_after_a_confirmation(html: FakePage) -> None:
+    window = Window(html, make_status(**X_LEARNS))
+    html.click("replace", "confirm")
+    await window.wait(1)
+    assert html.text("replace") == "Replacing with x…"
+    html.click("remove")
+    assert not html.is_shown("confirm"), "one change at a time"
+    window.node.released.set()
+    await window.wait(1)
+    assert window.node.changes == [{"c": "x"}]
+    assert html.lines[-1] == "x has replaced c."
+    assert html.text("replace") == "Replace with x"
 
 
 @pytest.mark.parametrize("action", ["replace", "remove"])
-async def test_a_member_that_is_back_is_not_changed(action: str) -> None:
-    window = Window(make_status(**X_LEARNS))
-    window.panel.draw(window.node.current)
-    window.click(action)
+async def test_a_member_that_is_back_is_not_changed(html: FakePage, action: str) -> None:
+    window = Window(html, make_status(**X_LEARNS))
+    html.click(action)
     window.node.current = make_status(connected=("b", "c", "x"), learners=("x",))
-    window.dialog.answer(confirmed=True)
-    await window.run_tasks()
+    html.click("confirm")
+    await html.finish()
     assert window.node.changes == []
-    assert window.texts == ["c is back: nothing was changed."]
+    assert html.lines == ["c is back: nothing was changed."]
 
 
-async def test_the_storage_is_checked_at_intervals() -> None:
-    window = Window(make_status(), local_space=10)
-    window.wait(STORAGE_INTERVAL - 1)
-    assert len(window.tasks) == 1
-    await window.run_tasks()
-    window.panel.draw(window.node.current)
-    assert "almost full" in window.page.text("storage-warning")
-    window.wait(STORAGE_INTERVAL)
-    assert len(window.tasks) == 1
-    window.drop_tasks()
+async def test_the_storage_is_checked_at_intervals(html: FakePage) -> None:
+    window = Window(html, make_status(), local_space=10)
+    await window.wait(STORAGE_INTERVAL - 1)
+    assert window.measure.call_count == 1
+    assert "almost full" in html.text("storage-warning")
+    await window.wait(STORAGE_INTERVAL)
+    assert window.measure.call_count == 2
 
 
-async def test_the_user_can_ask_the_browser_to_keep_the_data() -> None:
-    window = Window(make_status())
-    window.panel.draw(window.node.current)
-    assert not window.is_shown("ask-to-keep"), "the browser has not said anything yet"
-
-    async def persisted() -> bool:
-        return False
-
-    window.storage_manager._manager = SimpleNamespace(persisted=persisted)
-    await window.storage_manager.refresh()
-    window.panel.draw(window.node.current)
-    assert window.is_shown("ask-to-keep")
-    window.click("keep")
-    assert window.persistence_requests == 1
+async def test_the_user_can_ask_the_browser_to_keep_the_data(html: FakePage) -> None:
+    window = Window(html, make_status())
+    assert not html.is_shown("keep"), "the browser has not said anything yet"
+    manager = SimpleNamespace(persisted=AsyncMock(return_value=False), persist=AsyncMock())
+    html.storage_manager._manager = manager
+    await window.wait(1)
+    html.click("keep")
+    await html.finish()
+    manager.persist.assert_awaited_once()
 
 
-def test_a_change_can_be_dropped_only_if_no_voter_here_can_apply_it() -> None:
+async def test_a_change_can_be_dropped_only_if_no_voter_here_can_apply_it(html: FakePage) -> None:
     stuck: dict[str, Any] = {"leader": None, "stuck_entry": 7, "state_problem": "too deep"}
-    window = Window(make_status(**stuck, outdated_members=("a", "b")))
-    window.wait(OFFER_AFTER + 1)
-    assert not window.is_shown("new-cluster")
+    window = Window(html, make_status(**stuck, outdated_members=("a", "b")))
+    await window.wait(OFFER_AFTER + 1)
+    assert not html.is_shown("new-cluster-title")
     window.node.current = make_status(**stuck, outdated_members=("a", "b"), connected=("b",))
-    window.wait(OFFER_AFTER + 1)
-    window.drop_tasks()
-    assert (window.is_shown("stuck"), window.is_shown("lost")) == (True, False)
-    window.click("force-new-cluster")
-    window.dialog.answer(confirmed=True)
+    await window.wait(OFFER_AFTER + 1)
+    assert (html.is_shown("stuck"), html.is_shown("lost")) == (True, False)
+    html.click("force-new-cluster", "confirm")
     assert window.restarts == [AfterStop.FORCE_NEW_CLUSTER]

@@ -2,7 +2,7 @@
 
 from tests.unit.statuses import make_status
 from wraft.core import Role
-from wraft.web.notices.recovering_members import RECOVERED_ALONE, CatchUpNotices, Notices
+from wraft.web.notices.saving import RECOVERED_ALONE, CatchUpNotices, Notices
 
 RECOVERED = "This device is up to date again."
 

@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.storage.localstorage import QUOTA
-from wraft.web.notices.status_panel import storage_warning
+from wraft.web.administration.panel import storage_warning
 from wraft.web.storage.storage_manager import StorageEstimate
 
 MB, GB = 1024**2, 1024**3

@@ -1,28 +1,29 @@
 """The question before something that cannot be undone."""
 
 from tests.unit.web.fake_page import FakePage
-from wraft.web.page.messages import ConfirmDialog, Question
+from wraft.web.page.messages import Question
 
 QUESTION = Question("Clear?", ("The data is lost.", "All of it."), "Clear", "Keep")
 
 
-def test_a_confirmed_question_runs_its_action_once(html: FakePage) -> None:
-    dialog, done = ConfirmDialog(html.shell), list[str]()
-    dialog.ask(QUESTION, lambda: done.append("cleared"))
-    assert html.find("part", "question").open
-    assert html.text("question-text") == "The data is lost.All of it."
+async def test_a_confirmed_question_runs_its_action_once(html: FakePage) -> None:
+    done = list[str]()
+    html.dialog.ask(QUESTION, lambda: done.append("cleared"))
+    assert html.tags("dialog")[0].attributes["modal"]
+    assert html.text("question-text") == "The data is lost. All of it."
     assert (html.text("confirm"), html.text("cancel"), done) == ("Clear", "Keep", [])
-    dialog.answer(confirmed=True)
-    dialog.answer(confirmed=True)
+    (button,) = html.all("confirm")
+    html.click("confirm")
+    button.handlers["click"]()
     assert done == ["cleared"]
-    assert not html.find("part", "question").open
+    assert not html.tags("dialog")[0].attributes["modal"]
 
 
-def test_a_cancelled_or_replaced_question_runs_nothing(html: FakePage) -> None:
-    dialog, done = ConfirmDialog(html.shell), list[str]()
-    dialog.ask(QUESTION, lambda: done.append("first"))
-    dialog.answer(confirmed=False)
-    dialog.ask(QUESTION, lambda: done.append("second"))
-    dialog.ask(QUESTION, lambda: done.append("third"))
-    dialog.answer(confirmed=True)
+async def test_a_cancelled_or_replaced_question_runs_nothing(html: FakePage) -> None:
+    done = list[str]()
+    html.dialog.ask(QUESTION, lambda: done.append("first"))
+    html.click("cancel")
+    html.dialog.ask(QUESTION, lambda: done.append("second"))
+    html.dialog.ask(QUESTION, lambda: done.append("third"))
+    html.click("confirm")
     assert done == ["third"]

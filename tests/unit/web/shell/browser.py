@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from types import SimpleNamespace
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -18,13 +18,11 @@ from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.transport.common import PeerStats
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.keeper.native import NativeKeeperTransport
+from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 from wraft.web.page.settings import Settings
-from wraft.web.page.urls import PageAddress
-from wraft.web.services import Services
+from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.storage.cluster_store import ClusterStore
-from wraft.web.storage.storage_manager import StorageManager
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
 
@@ -50,6 +48,8 @@ class CounterApp:
 
     member: Any
     root: Any
+    viewable = True
+    missing_items = staticmethod(lambda now, old: [("rest", Add(old.total - now.total))])
 
     def make_state(self) -> Counter:
         return Counter()
@@ -103,34 +103,23 @@ class Browser:
         self.settings = Settings(
             "counter", "counter:CounterApp", "counter", hosts=HOSTS, target_size=target_size
         )
-        self.window = SimpleNamespace(
-            name="", origin="http://a.localhost", navigator=SimpleNamespace(userAgent="")
-        )
         self.open()
 
     def open(self) -> None:
         """Open a new page."""
-        self.page = FakePage()
+        self.page = FakePage(self.settings, self.tab_area)
         self.app = CounterApp()
-        self.services = Services(
-            self.settings,
-            self.page.shell,
-            PageAddress("http:", "a.localhost", "", "/counter/"),
-            StorageManager(None, None),
-            SimpleNamespace(),
-            tab_area=self.tab_area,
-        )
         store = self.store = ClusterStore(
             self.area, fake_browser(self.databases), "counter", self.key
         )
         self.runner = MemberRunner(
-            self.services,
+            self.page,
             self.app,
             store,
             "/",
-            window=self.window,
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
+            platform=NativePlatform(),
         )
 
     def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
@@ -142,7 +131,7 @@ class Browser:
     async def run(self, *, bootstrap: bool = True) -> asyncio.Task[bool]:
         """Run the member until it shows its screen."""
         task = asyncio.create_task(self.runner.run(bootstrap=bootstrap, entered=lambda: None))
-        await self.until(lambda: task.done() or self.page.shell.screen != "loading")
+        await self.until(lambda: task.done() or self.page.screen != "loading")
         return task
 
     async def until(self, condition: Callable[[], bool]) -> None:
@@ -151,14 +140,23 @@ class Browser:
         def holds() -> bool:
             if condition():
                 return True
-            self.runner.poll()
+            if self.runner.display is not None:
+                self.runner.display.poll()
+            self.page.flush()
             return condition()
 
         await eventually(holds)
 
-    def click(self, action: str) -> None:
-        """Click the first button with this action."""
-        self.runner.act(action, self.page.buttons(action)[0])
+    @property
+    def display(self) -> MemberDisplay:
+        assert self.runner.display is not None
+        return self.runner.display
+
+    async def click(self, *names: str) -> None:
+        """Click each of these elements as soon as it is shown."""
+        for name in names:
+            await self.until(partial(self.page.is_shown, name))
+            self.page.click(name)
 
     async def shows(self, testid: str, text: str) -> None:
         """Wait until an element has this text."""
@@ -170,7 +168,7 @@ class Browser:
 
     @property
     def messages(self) -> list[str]:
-        return [message.line for message in self.services.messages.messages]
+        return self.page.lines
 
 
 class Devices:
@@ -189,7 +187,7 @@ class Devices:
         browser.key, browser.network = self.key, self.network
         browser.settings = msgspec.structs.replace(browser.settings, keepers=self.keepers)
         await self.reload(browser, bootstrap=bootstrap)
-        await browser.until(lambda: browser.page.shell.screen == "running")
+        await browser.until(lambda: browser.page.screen == "running")
         return browser
 
     async def close(self, browser: Browser) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Devices
+from wraft.web.administration import new_link
 from wraft.web.shell import member_runner
 
 
@@ -24,6 +25,7 @@ def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
         return SimpleNamespace(release=lambda: released.append(member))
 
     monkeypatch.setattr(member_runner, "lock_member", hold)
+    monkeypatch.setattr(new_link, "lock_member", hold)
     yield held
     assert sorted(held) == sorted(released), "another tab can go on"
 

@@ -1,13 +1,16 @@
 """When the page is drawn."""
 
+import asyncio
 from collections.abc import Callable
 from itertools import pairwise
 from types import SimpleNamespace
 from typing import Any, cast
+from unittest.mock import Mock
 
 import pytest
 
-from wraft.web.shell.member_display import MIN_INTERVAL, SLOW_AFTER, DrawScheduler, WaitingChanges
+from wraft.web.document import MIN_INTERVAL, DrawScheduler
+from wraft.web.shell.window_member import SLOW_AFTER, PendingChanges
 
 
 class Window:
@@ -77,24 +80,23 @@ def test_a_hidden_window_is_drawn_only_by_a_flush(window: Window) -> None:
     assert len(window.drawn) == 2
 
 
-def test_only_a_change_that_waits_long_is_slow(window: Window) -> None:
+async def test_only_a_change_that_waits_long_is_slow() -> None:
     changes: list[Any] = [SimpleNamespace(error="refused")]
     reports: list[bool] = []
-    waiting: WaitingChanges = WaitingChanges(
-        lambda: changes, lambda: reports.append(waiting.is_slow), cast("Any", window)
-    )
+    document = Mock(redraw=lambda: reports.append(waiting.is_slow))
+    waiting: PendingChanges = PendingChanges(document, lambda: changes)
 
-    def write(count: int, *, backlog: int) -> None:
+    async def write(count: int, *, backlog: int) -> None:
         for _ in range(count):
             changes.append(SimpleNamespace(error=None))
             waiting.watch()
-            window.wait(SLOW_AFTER / 10)
+            await asyncio.sleep(SLOW_AFTER / 10)
             del changes[1 : max(1, len(changes) - backlog)]
 
-    write(50, backlog=2)
+    await write(50, backlog=2)
     assert reports == []
-    write(50, backlog=20)
+    await write(50, backlog=20)
     assert reports == [True]
     del changes[1:]
-    window.wait(2 * SLOW_AFTER)
+    await asyncio.sleep(2 * SLOW_AFTER)
     assert reports == [True, False]

@@ -11,8 +11,7 @@ from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.common.cluster_key import Durability
 from wraft.transport.webrtc import NetworkPath
 from wraft.web.app import Link
-from wraft.web.runtime.freezable_transport import FreezableTransport
-from wraft.web.shell.window_member import WindowInternals
+from wraft.web.shell.internals import FreezableTransport, WindowInternals
 
 
 class Transport:

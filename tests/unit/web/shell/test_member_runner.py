@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import AsyncIterator
-from types import SimpleNamespace
 
 import pytest
 
@@ -12,6 +12,7 @@ from tests.unit.web.shell.browser import Add, Browser
 from wraft.core import Refused, Stopped
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
+from wraft.web.builder.pages import static_part
 from wraft.web.page.messages import Message
 from wraft.web.storage.cluster_store import last_bookmark
 
@@ -22,7 +23,7 @@ async def window() -> AsyncIterator[Browser]:
     browser = Browser()
     task = await browser.run()
     yield browser
-    browser.runner._stop.set()
+    browser.runner.stop()
     await asyncio.gather(task, return_exceptions=True)
 
 
@@ -33,6 +34,27 @@ async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
     await window.until(lambda: window.app_text == "/ 1")
     assert window.app.member.state.total == 0
     window.databases.release()
+
+
+async def test_commands_do_not_draw_the_bar(window: Browser) -> None:
+    await window.app.member.propose(Add(1))
+    await window.shows("saving", "Saved")
+    await asyncio.sleep(1)
+    before = {name: root.drawings for name, root in window.page._roots.items()}
+    for total in range(2, 20):
+        await window.app.member.propose(Add(1))
+        await asyncio.sleep(0.1)
+        assert window.app_text == f"/ {total}"
+    assert {name: root.drawings for name, root in window.page._roots.items()} == before
+
+
+async def test_the_shell_leaves_the_class_names_of_todomvc_to_the_app(window: Browser) -> None:
+    # An app's script or test finds its own elements by them.
+    names = {"main", "footer", "header", "filters", "toggle", "edit", "view", "info", "destroy"}
+    await window.click("invite", "own-person")
+    classes = [str(one.attributes.get("class")) for _, one in window.page._all(hidden=True)]
+    classes += re.findall(r'class="(.*?)"', static_part("page.html").decode())
+    assert names.isdisjoint(" ".join(classes).split())
 
 
 async def test_the_status_bar_does_not_say_saved_while_changes_wait(window: Browser) -> None:
@@ -53,7 +75,7 @@ async def test_a_refusal_is_a_note_until_the_next_change(
     with pytest.raises(Refused) as refused:
         await window.app.member.propose(Add(99))
     window.app.member.report(refused.value)  # as for a handler that has awaited it
-    assert window.services.messages.messages == [Message("That is too much.", "note")]
+    assert window.page.messages.messages == [Message("That is too much.", "note")]
     assert not [record for record in caplog.records if record.exc_info]
     await window.app.member.propose(Add(1))
     assert window.messages == []
@@ -65,15 +87,12 @@ async def test_an_error_of_a_handler_is_shown(window: Browser) -> None:
 
 
 async def test_a_person_is_asked_for_a_name_until_they_choose_one(window: Browser) -> None:
-    room, dialog = window.app.member, window.page.find("field", "presence").nodes[-1]
-    event = SimpleNamespace(preventDefault=lambda: None, stopPropagation=lambda: None)
+    room, page = window.app.member, window.page
     for name in ("", "Ada"):
         asking = asyncio.create_task(room.ask_name())
-        await window.until(lambda: dialog.open)
-        assert dialog.querySelector("input").value == ""
-        dialog.querySelector("input").value = name
-        dialog.querySelector("form").listeners["submit"](event)
-        dialog.listeners["close"](event)
+        await window.until(lambda: page.is_shown("own-name"))
+        assert page.all("own-name")[0].attributes["value"] == ""
+        page.submit(name=name, colour="1")
         assert await asking == bool(name)
     assert await room.ask_name()
     assert (room.name_of(room.me.id), room.name_of("other")) == ("Ada", "Somebody")
@@ -81,12 +100,9 @@ async def test_a_person_is_asked_for_a_name_until_they_choose_one(window: Browse
 
 @pytest.mark.parametrize("confirmed", [True, False])
 async def test_an_app_can_ask_a_question(window: Browser, *, confirmed: bool) -> None:
-    dialog = window.page.find("part", "question")
     asking = asyncio.create_task(window.app.member.confirm("Remove it?", "Remove"))
-    await window.until(lambda: dialog.open)
-    assert window.page.text("confirm") == "Remove"
-    window.services.dialog.answer(confirmed=confirmed)
-    dialog.listeners["close"](None)
+    await window.shows("confirm", "Remove")
+    window.page.click("confirm" if confirmed else "cancel")
     assert await asking is confirmed
 
 
@@ -122,7 +138,7 @@ async def test_an_app_that_cannot_draw_does_not_stop_the_member(window: Browser)
 
 @pytest.mark.parametrize("during_a_write", [False, True])
 async def test_deleted_storage_stops_the_member(window: Browser, during_a_write: bool) -> None:
-    store = window.runner._store
+    store = window.store
     member = window.app.member.status.node_id
     name = journal_name("counter", store.name, member)
     transactions = window.databases.stored[name].transactions
@@ -145,14 +161,13 @@ async def test_a_new_window_continues_as_the_member_of_the_closed_one(
     await browser.app.member.propose(Add(3))
     browser.runner.on_page_close()
     assert browser.transport.left
-    browser.runner._stop.set()
+    browser.runner.stop()
     assert await task is False
-    browser.window.name = ""
     browser.open()
     task = await browser.run(bootstrap=False)
     assert locks == [locks[0]] * 2
     await browser.until(lambda: browser.app_text == "/ 3")
-    browser.runner._stop.set()
+    browser.runner.stop()
     await task
 
 
@@ -161,15 +176,15 @@ async def test_new_data_can_be_changed_at_once_which_asks_the_browser_to_keep_it
 ) -> None:
     browser = Browser(target_size=3)
     asked: list[str] = []
-    monkeypatch.setattr(browser.services, "request_persistence", lambda: asked.append("asked"))
+    monkeypatch.setattr(browser.page, "request_persistence", lambda: asked.append("asked"))
     task = await browser.run()
-    assert browser.page.shell.screen == "running"
+    assert browser.page.screen == "running"
     assert asked == []
     for total in (1, 2):
         assert await browser.app.member.propose(Add(1)) == total
     assert asked == ["asked"]
     await browser.shows("saving", "Saved on this device.")
-    browser.runner._stop.set()
+    browser.runner.stop()
     assert await task is False
 
 
@@ -180,10 +195,10 @@ async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browse
     other.open()
     task = await other.run(bootstrap=False)
     assert last_bookmark(other.area, "counter") is None, "it may never find any data"
-    await other.until(lambda: other.page.shell.screen == "running")
+    await other.until(lambda: other.page.screen == "running")
     await other.until(lambda: other.app_text == "/ 7")
     assert last_bookmark(other.area, "counter") is not None
-    other.runner._stop.set()
+    other.runner.stop()
     await task
 
 
@@ -198,7 +213,7 @@ async def test_a_newcomer_shows_the_state_of_a_device_without_a_majority() -> No
         await one.shows("saving", "Any one can be closed.")
     await first.app.member.propose(Add(7))
     for one in (second, third):  # at once, so that neither hands anything over
-        one.runner._node.halt(Stopped("it has crashed"))
+        one.display.node.halt(Stopped("it has crashed"))
     await first.until(lambda: first.app.member.status.leader is None)
     tasks[newcomer] = await newcomer.run(bootstrap=False)
     await newcomer.shows("saving", "Possibly not the newest.")
@@ -213,14 +228,14 @@ async def test_a_newcomer_shows_the_state_of_a_device_without_a_majority() -> No
     tasks[second] = await second.run(bootstrap=False)
     await newcomer.shows("saving", "Saved on")
     assert await waiting == 8
-    assert newcomer.app.member.state is newcomer.runner._node.state
+    assert newcomer.app.member.state is newcomer.display.node.state
     for one, task in tasks.items():
         one.runner.stop()
         await task
 
 
 async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:
-    window.page.title = "Buy milk"
+    window.page.window.document.title = "Buy milk"
     await window.until(
         lambda: getattr(last_bookmark(window.area, "counter"), "title", "") == "Buy milk"
     )
@@ -229,27 +244,25 @@ async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window
 async def test_if_nobody_has_the_data_the_user_can_start_without() -> None:
     browser = Browser(target_size=3)
     task = await browser.run(bootstrap=False)
-    assert browser.page.shell.screen == "opening"
+    assert browser.page.screen == "opening"
     browser.transport.introducer_state = "lost"
     await browser.shows("opening", "cannot be reached")
-    assert not browser.page.shell.is_shown("start-empty")
-    (button,) = browser.page.buttons("start-here")
-    browser.runner.act("start-here", button)
+    assert not browser.page.is_shown("start-here")
+    browser.transport.introducer_state = "joined"
+    await browser.click("start-here")
     assert await task is True, "the page must be loaded again"
     browser.open()
     task = await browser.run(bootstrap=False)
     await browser.shows("members", "1 voter")
-    browser.runner._stop.set()
+    browser.runner.stop()
     await task
 
 
 async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser) -> None:
-    change = f"raft-web-queue/counter/{window.runner._store.name}/1"
+    change = f"raft-web-queue/counter/{window.store.name}/1"
     window.area.setItem(change, "waits")
-    (button,) = window.page.buttons("rejoin")
-    window.runner.act("rejoin", button)
-    await window.until(lambda: window.runner._display is None)
+    window.display.panel._rejoin()
+    await window.until(lambda: window.runner.display is None)
     await window.until(lambda: window.databases.stored == {})
     # The person's name is for all clusters. The new member sends the changes that wait.
-    keys = f"raft-web-devices/counter/{window.runner._store.name}"
-    await window.until(lambda: window.area.items.keys() == {"raft-person", change, keys})
+    await window.until(lambda: window.area.items.keys() == {"raft-person", change})

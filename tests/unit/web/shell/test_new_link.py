@@ -35,12 +35,11 @@ async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Br
 
 
 def make_link(founder: Browser) -> None:
-    founder.click("new-link")
-    founder.click("make-link")
+    founder.page.click("invite", "new-link", "make-link")
 
 
 async def has_total(browser: Browser, total: int) -> None:
-    await browser.until(lambda: browser.page.shell.screen == "running")
+    await browser.until(lambda: browser.page.screen == "running")
     await browser.until(lambda: browser.app.member.state.total == total)
 
 
@@ -62,14 +61,14 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     assert durability_of(ann.key) is durability
     for one in bob, eve:
         await one.shows("old-link", f"{founder.name} made a new link")
-        assert not one.page.shell.is_shown("open-new-link")
-    assert ann.key not in str([eve.area.items, eve.runner._node.admin.metadata])
+        assert not one.page.is_shown("open-new-link")
+    assert ann.key not in str([eve.area.items, eve.display.node.admin.metadata])
 
     bob.app.member.propose(Add(2))
     await bob.shows("old-link", "Open it in this browser to add your pending changes.")
     await devices.open(bob, ann.key)
-    await bob.until(lambda: bob.page.shell.is_shown("left-behind"))
-    bob.click("add-left-behind")
+    await bob.until(lambda: bob.page.is_shown("left-behind"))
+    bob.page.click("add-left-behind")
     await devices.restarts(bob)
     for one in ann, bob:
         await has_total(one, 10)
@@ -79,7 +78,7 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     await ann.shows("old-link", "This is the old link.")
     assert (ann.app.member.state.total, ann.app.member.changes) == (7, ())
     assert getattr(last_bookmark(ann.area, "counter"), "key", "") == bob.key
-    ann.click("open-new-link")
+    ann.page.click("open-new-link")
     await devices.restarts(ann)
     await has_total(ann, 10)
 
@@ -87,9 +86,9 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
 @pytest.mark.slow
 async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices: Devices) -> None:
     eve, ann = await meet(devices, 2)
-    await eve.runner._node.admin.set_metadata({CLOSED: ann.app.member.me.id.encode()})
+    await eve.display.node.admin.set_metadata({CLOSED: ann.app.member.me.id.encode()})
     await ann.shows("old-link", "Ask for the new link.")
-    assert not ann.page.shell.is_shown("open-new-link")
+    assert not ann.page.is_shown("open-new-link")
 
 
 @pytest.mark.slow
@@ -100,18 +99,18 @@ async def test_a_device_that_was_away_adds_its_changes_after_a_click(devices: De
     make_link(ann)
     await devices.restarts(ann)
     await devices.open(bob, ann.key)
-    await bob.until(lambda: bob.page.shell.is_shown("left-behind"))
+    await bob.until(lambda: bob.page.is_shown("left-behind"))
     assert ann.app.member.state.total == 7
-    bob.click("add-left-behind")
+    bob.page.click("add-left-behind")
     await devices.restarts(bob)
     await has_total(ann, 8)
-    assert not bob.page.shell.is_shown("left-behind")
+    assert not bob.page.is_shown("left-behind")
 
 
 @pytest.mark.slow
 async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
-    leader, closings = ann.runner._node, set[bytes | None]()
+    leader, closings = ann.display.node, set[bytes | None]()
     leader.observe_status(lambda _: closings.add(leader.admin.metadata.get(CLOSED)))
     make_link(bob)
     make_link(ann)
@@ -132,8 +131,8 @@ async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
     devices: Devices, monkeypatch: pytest.MonkeyPatch, owner: type, step: str
 ) -> None:
     bob, ann, cat = await meet(devices, 3, target_size=3)
-    original, node = getattr(owner, step), ann.runner._node
-    crashing = node.admin, ann.runner._new_link
+    original, node = getattr(owner, step), ann.display.node
+    crashing = node.admin, ann.display.new_link
 
     async def crash(self: object, *arguments: Any, **options: Any) -> None:
         if self not in crashing:
@@ -155,7 +154,7 @@ async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
     make_link(ann)
     await asyncio.wait([devices.tasks[ann]])
     del devices.tasks[ann]
-    await bob.until(lambda: CLOSED in bob.runner._node.admin.metadata)
+    await bob.until(lambda: CLOSED in bob.display.node.admin.metadata)
     await devices.reload(ann)
     await devices.restarts(ann)
     await devices.open(cat, ann.key)
@@ -167,9 +166,10 @@ async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
 @pytest.mark.slow
 async def test_a_link_is_made_although_the_click_comes_during_an_election(devices: Devices) -> None:
     ann, *_ = await meet(devices, 3, target_size=3)
-    ann.runner._node.admin.step_down()
+    ann.display.node.admin.step_down()
     make_link(ann)
-    await ann.runner._new_link._tasks["make"]
+    await ann.display.new_link._tasks["make"]
+    ann.page.flush()
     assert not ann.page.text("new-link-problem")
     await devices.restarts(ann)
     assert ann.key != devices.key
@@ -181,14 +181,14 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
 ) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
-    await bob.until(lambda: bob.page.shell.is_shown("new-cluster"))
+    await bob.shows("new-cluster-title", "If the others are gone")
     make_link(bob)
-    await bob.runner._new_link._tasks["make"]
-    assert "first go on with this device's copy" in bob.page.text("new-link-problem")
-    bob.click("force-new-cluster")
-    bob.services.dialog.answer(confirmed=True)
+    await bob.display.new_link._tasks["make"]
+    await bob.shows("new-link-problem", "first go on with this device's copy")
+    bob.page.click("close-new-link", "panel-toggle", "force-new-cluster")
+    bob.page.click("confirm")
     await devices.restarts(bob)
-    await bob.until(lambda: bob.page.shell.is_shown("link-offer"))
+    await bob.until(lambda: bob.page.is_shown("link-offer"))
     await bob.shows("role", "leader")
     make_link(bob)
     await devices.restarts(bob)
@@ -207,19 +207,20 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
     try:
         devices.keepers = (keeper.url,)
         (ann,) = await meet(devices, 1)
-        await ann.runner.keep()
+        assert ann.display.keeping is not None
+        await ann.display.keeping.keep()
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
         await keeper.stop()
         await devices.restarts(ann)
-        await ann.until(lambda: "keepers" in ann.runner._new_link._tasks)
+        await ann.until(lambda: "keepers" in ann.display.new_link._tasks)
         for _ in range(links - 1):
             await ann.shows("role", "leader")
             make_link(ann)
             await devices.restarts(ann)
         await devices.reload(ann)
         await keeper.start()
-        await ann.until(lambda: not ann.runner._new_link._notes.old_keys)
+        await ann.until(lambda: not ann.display.new_link._notes.old_keys)
         await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)
@@ -241,10 +242,10 @@ async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_lin
     await devices.restarts(ann)
     await devices.close(eve)
     await devices.reload(away)
-    await away.until(lambda: away.page.shell.is_shown("maybe-old-link"))
+    await away.until(lambda: away.page.is_shown("maybe-old-link"))
 
     await devices.reload(eve)  # She knows of it, and cannot lead.
     newcomer = await devices.add()
     for one in away, newcomer:
         await one.shows("old-link", "Somebody made a new link")
-        assert not one.page.shell.is_shown("maybe-old-link")
+        assert not one.page.is_shown("maybe-old-link")

@@ -31,35 +31,35 @@ async def with_total(devices: Devices, total: int) -> Browser:
 async def switch(devices: Devices, victim: Browser, total: int) -> Browser:
     """Start another cluster with the same link, and let the victim's user switch to it."""
     other = await with_total(devices, total)
-    await victim.until(lambda: victim.page.shell.is_shown("split"))
-    victim.click("switch-version")
+    await victim.until(lambda: victim.page.is_shown("split"))
+    victim.page.click("switch-version")
     assert victim.runner._after_stop is None, "it asks first"
-    victim.services.dialog.answer(confirmed=True)
+    victim.page.click("confirm")
     return other
 
 
 def offered(browser: Browser) -> Any:
     """Return the total in the file that the page offers."""
-    assert browser.page.shell.is_shown("old-version")
-    with patch.object(browser.page.shell, "download") as download:
-        browser.click("save-old-version")
+    assert browser.page.is_shown("old-version")
+    with patch.object(browser.page, "download") as download:
+        browser.page.click("save-old-version")
     return json.loads(download.call_args.args[0])["state"]["total"]
 
 
 def delete(browser: Browser) -> None:
     before = offered(browser)
-    browser.click("delete-old-version")
+    browser.page.click("delete-old-version")
     assert offered(browser) == before, "it asks first"
-    browser.services.dialog.answer(confirmed=True)
+    browser.page.click("confirm")
 
 
 async def test_a_device_switches_to_the_other_version_only_after_a_yes(devices: Devices) -> None:
     device = await with_total(devices, 7)
     other = await switch(devices, device, 1)
     await devices.restarts(device)
-    await device.until(lambda: device.page.shell.screen == "running")
+    await device.until(lambda: device.page.screen == "running")
     assert (device.app.member.state.total, offered(device)) == (1, 7)
-    await other.until(lambda: not other.page.shell.is_shown("split"))
+    await other.until(lambda: not other.page.is_shown("split"))
 
 
 @pytest.mark.slow
@@ -71,12 +71,12 @@ async def test_no_number_of_switches_deletes_a_version(
     for total in 1, 2:
         other = await switch(devices, victim, total)
         await devices.restarts(victim)
-        await victim.until(lambda: victim.page.shell.screen == "running")
+        await victim.until(lambda: victim.page.screen == "running")
         assert victim.app.member.state.total == total
         await devices.close(other)
     await switch(devices, victim, 3)
     assert victim.runner._after_stop is None
-    victim.services.dialog.answer(confirmed=False)
+    victim.page.click("cancel")
     for total in 7, 1:
         assert offered(victim) == total
         delete(victim)
@@ -88,16 +88,15 @@ async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others
 ) -> None:
     device = await devices.add(bootstrap=True)
     await device.app.member.propose(Add(7))
-    device.click("rejoin")
+    device.display.panel._rejoin()
     assert offered(device) == 7
     assert await devices.tasks.pop(device)
     other = await with_total(devices, 2)
     device.network = devices.network
     await devices.reload(device)
-    await device.until(lambda: has_data(device.runner._node.status()))
-    device.runner._missing_items = lambda now, old: [("rest", Add(old.total - now.total))]
-    device.click("add-old-version")
-    device.services.dialog.answer(confirmed=True)
+    await device.until(lambda: has_data(device.display.node.status()))
+    device.page.click("add-old-version")
+    device.page.click("confirm")
     await other.until(lambda: other.app.member.state.total == 7)
 
 
@@ -108,11 +107,11 @@ async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: 
     await victim.until(devices.tasks[victim].done)
     await devices.close(other)
     await devices.restarts(victim)
-    assert victim.page.shell.screen == "opening"
+    assert victim.page.screen == "opening"
     assert offered(victim) == 7
     assert last_bookmark(victim.area, "counter") is not None
     delete(victim)
-    assert not victim.page.shell.is_shown("old-version")
+    assert not victim.page.is_shown("old-version")
 
 
 @pytest.mark.slow
@@ -122,7 +121,7 @@ async def test_a_version_that_does_not_fit_is_cleared_only_after_a_yes(devices: 
     await switch(devices, victim, 1)
     assert offered(victim) == 7
     assert victim.runner._after_stop is None
-    victim.services.dialog.answer(confirmed=True)
+    victim.page.click("confirm")
     assert await devices.tasks[victim]
 
 
@@ -130,7 +129,7 @@ async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(
     devices: Devices,
 ) -> None:
     victim = await devices.add(bootstrap=True)
-    keep: Any = victim.runner._node._started().corruption.keep  # A repair needs it to return.
+    keep: Any = victim.display.node._started().corruption.keep  # A repair needs it to return.
     for _ in range(2):
         await victim.app.member.propose(Add(1))
         keep(None)
@@ -152,13 +151,13 @@ async def test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_ch
     other = await devices.add(bootstrap=True)
     clone = await devices.add()
     await clone.app.member.propose(Add(7))
-    before = clone.runner._node.node_id
-    devices.network.disconnect(before, other.runner._node.node_id)
+    before = clone.display.node.node_id
+    devices.network.disconnect(before, other.display.node.node_id)
     clone.app.member.propose(Add(1))
-    clone.runner._node._started().on_superseded()
+    clone.display.node._started().on_superseded()
     await devices.restarts(clone)
     await other.until(lambda: other.app.member.state.total == 8)
-    assert clone.runner._node.node_id != before
+    assert clone.display.node.node_id != before
     assert offered(clone) == 7
 
 
@@ -166,8 +165,8 @@ async def test_a_clone_whose_state_does_not_fit_keeps_its_journal(devices: Devic
     clone = await devices.add(bootstrap=True)
     await clone.app.member.propose(Add(7))
     clone.area.quota = clone.area.used
-    clone.runner._node._started().on_superseded()
-    await clone.until(lambda: clone.page.shell.is_shown("old-version"))
+    clone.display.node._started().on_superseded()
+    await clone.until(lambda: clone.page.is_shown("old-version"))
     assert (clone.runner._after_stop, offered(clone)) == (None, 7)
 
 
@@ -179,7 +178,7 @@ async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
     victim = await devices.add()
     await victim.app.member.propose(Add(7))
     await victim.until(lambda: victim.app.member.state.total == 7)
-    node, pair = leader.runner._node, [one.runner._node.node_id for one in (leader, victim)]
+    node, pair = leader.display.node, [one.display.node.node_id for one in (leader, victim)]
     devices.network.disconnect(*pair)
     monkeypatch.setattr(node._machine, "snapshot", lambda: b"junk")
     with anyio.fail_after(30):
@@ -192,4 +191,4 @@ async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
     assert victim.app.member.state.total == 0
     assert offered(victim) == 7
     delete(victim)
-    assert not victim.page.shell.is_shown("old-version")
+    assert not victim.page.is_shown("old-version")

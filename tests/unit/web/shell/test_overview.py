@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from types import SimpleNamespace
 from typing import Any
 
@@ -28,7 +27,7 @@ class Opened:
         self.entered: list[tuple[str, bool]] = []
         self.in_use = False
         self.overview = Overview(
-            self.browser.services,
+            self.browser.page,
             self.browser.area,
             fake_browser(self.browser.databases),
             enter=lambda key, bootstrap: self.entered.append((key, bootstrap)),
@@ -51,15 +50,11 @@ class Opened:
 
     async def show(self) -> list[str]:
         await self.overview.show()
-        return [row.textContent for row in self.page.find("field", "stored").nodes]
+        return self.page.rows()
 
-    async def click(self, action: str) -> None:
-        button = self.page.documentElement.querySelectorAll(f'[data-action="{action}"]')[0]
-        self.overview.act(action, button)  # type: ignore[arg-type]
-        await self.finish()
-
-    async def finish(self) -> None:
-        await asyncio.gather(*self.browser.services._tasks)
+    async def click(self, name: str) -> None:
+        self.page.click(name)
+        await self.page.finish()
 
     @property
     def messages(self) -> list[str]:
@@ -79,35 +74,39 @@ async def opened(monkeypatch: pytest.MonkeyPatch) -> Opened:
     return opened
 
 
-async def test_a_new_cluster_has_the_selected_durability(opened: Opened) -> None:
-    await opened.click("start")
-    for durability in Durability:
-        opened.page.find("testid", f"durability-{durability}").checked = durability == "browser"
-    await opened.click("start")
-    assert [durability_of(key) for key, bootstrap in opened.entered if bootstrap] == [
-        Durability.DISK,
-        Durability.BROWSER,
-    ]
+@pytest.mark.parametrize("durability", [None, *Durability])
+async def test_a_new_cluster_has_the_selected_durability(
+    opened: Opened, durability: Durability | None
+) -> None:
+    await opened.show()
+    if durability is not None:
+        opened.page.click(f"durability-{durability}")
+    opened.page.click("start", "start")
+    ((key, bootstrap),) = opened.entered
+    assert (durability_of(key), bootstrap) == (durability or Durability.DISK, True)
 
 
-async def test_a_cluster_is_joined_by_its_link_or_id(opened: Opened) -> None:
-    field = opened.page.find("testid", "join-input")
-    for text in ("hello", "", KEY, f"http://a.localhost/counter/#{KEY}/active"):
-        field.value = text
-        await opened.click("join")
-        assert ("aria-invalid" in field.attributes) is (KEY not in text)
+@pytest.mark.parametrize("link", [KEY, f"http://a.localhost/counter/#{KEY}/active"])
+async def test_a_cluster_is_joined_by_its_link_or_id(opened: Opened, link: str) -> None:
+    await opened.show()
+    for text in ("hello", "", link):
+        opened.page.submit(link=text)
+        field = opened.page.all("join-input")[0].attributes
+        assert (field["aria-invalid"], field["value"]) == (
+            (False, "") if text == link else (True, text)
+        )
         assert len(opened.messages) == 1, "a new message replaces the one of the last try"
-    assert opened.entered == [(KEY, False)] * 2
+    assert opened.entered == [(KEY, False)]
 
 
 async def test_stored_clusters_can_be_continued(opened: Opened) -> None:
     assert await opened.show() == []
-    assert not opened.page.shell.is_shown("stored")
+    assert not opened.page.is_shown("clear-storage")
     await opened.store(Durability.DISK)
     key = await opened.store(Durability.BROWSER, used=5.0)
     first, second = await opened.show()
-    assert first.startswith("counterLast opened at 5")
-    assert first.endswith("saved in the browserOpen✕")
+    assert first.startswith("counter Last opened at 5")
+    assert first.endswith("saved in the browser Open ✕")
     assert "Its link opens it" in second
     await opened.click("continue")
     assert opened.entered == [(key, False)]
@@ -117,15 +116,15 @@ async def test_stored_clusters_are_cleared_after_a_confirmation(opened: Opened) 
     await opened.store(Durability.DISK, used=1.0)
     await opened.store(Durability.BROWSER, used=2.0)
     await opened.show()
-    await opened.click("clear")
-    assert opened.page.find("field", "question-title").textContent.startswith("Delete 2 documents")
-    opened.browser.services.dialog.answer(confirmed=False)
+    await opened.click("clear-storage")
+    assert opened.page.text("question-title").startswith("Delete 2 documents")
+    opened.page.click("cancel")
     assert len(await opened.show()) == 2
-    await opened.click("clear")
-    opened.browser.services.dialog.answer(confirmed=True)
-    await opened.finish()
+    await opened.click("clear-storage")
+    opened.page.click("confirm")
+    await opened.page.finish()
     assert (opened.browser.area.items, opened.browser.databases.stored) == ({}, {})
-    assert not opened.page.shell.is_shown("stored")
+    assert not opened.page.is_shown("clear-storage")
 
 
 async def test_one_stored_cluster_can_be_deleted(opened: Opened) -> None:
@@ -133,30 +132,30 @@ async def test_one_stored_cluster_can_be_deleted(opened: Opened) -> None:
     await opened.store(Durability.BROWSER, used=2.0)
     await opened.show()
     await opened.click("delete")
-    assert opened.page.find("field", "question-title").textContent.startswith("Delete “counter”")
-    opened.browser.services.dialog.answer(confirmed=True)
-    await opened.finish()
+    assert opened.page.text("question-title").startswith("Delete “counter”")
+    opened.page.click("confirm")
+    await opened.page.finish()
     (left,) = await opened.show()
-    assert left.startswith("counterLast opened at 1")
+    assert left.startswith("counter Last opened at 1")
 
 
 async def test_a_cluster_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.show()
-    await opened.click("clear")
-    opened.browser.services.dialog.answer(confirmed=True)
-    opened.page.shell.show_screen("running")
+    await opened.click("clear-storage")
+    opened.page.click("confirm")
+    opened.page.show_screen("running")
     await opened.click("start")
     assert opened.browser.databases.stored == {}
-    assert opened.page.shell.screen == "running"
+    assert opened.page.screen == "running"
 
 
 async def test_a_cluster_in_another_tab_is_not_cleared(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.show()
-    await opened.click("clear")
+    await opened.click("clear-storage")
     opened.in_use = True
-    opened.browser.services.dialog.answer(confirmed=True)
-    await opened.finish()
+    opened.page.click("confirm")
+    await opened.page.finish()
     assert "open in another tab" in opened.messages[0]
     assert len(await opened.show()) == 1

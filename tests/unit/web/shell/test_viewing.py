@@ -35,14 +35,21 @@ class Screen:
     def __init__(self) -> None:
         self.browser, self.keepers = Browser(), Keepers()
         key = ViewKey(bytes(16), bytes(32))
-        self.viewing = viewing.Viewing(self.browser.services, self.browser.app, key, "/")
+        self.viewing = viewing.Viewing(self.browser.page, self.browser.app, key, "/")
 
     def text(self, name: str) -> str:
         self.viewing.poll()
+        self.browser.page.flush()
         return self.browser.page.text(name)
+
+    @property
+    def error(self) -> str:
+        self.viewing.poll()
+        return str(self.browser.page.screens.showError.call_args.args[0])
 
     def total(self) -> int:
         self.viewing.poll()
+        self.browser.page.flush()
         return int(self.browser.app.root.textContent.split()[1])
 
 
@@ -57,8 +64,8 @@ async def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
 async def test_a_site_without_keepers_says_that_the_link_cannot_work() -> None:
     screen = Screen()
     await screen.viewing.run([], NativePlatform(), None)
-    assert "A link to view needs a server" in screen.text("error-text")
-    assert screen.browser.page.shell.screen == "error"
+    assert "A link to view needs a server" in screen.error
+    assert screen.browser.page.screen == "error"
 
 
 async def test_it_says_what_to_ask_for_while_no_keeper_has_a_copy(screen: Screen) -> None:
@@ -75,7 +82,8 @@ async def test_an_app_that_ignores_can_write_is_disabled_and_refused(screen: Scr
     screen.keepers.has(1)
     assert screen.total() == 1
     app = screen.browser.app
-    assert "disabled" in app.root.attributes
+    assert app.root is screen.browser.page.app_root.firstChild
+    assert " disabled>" in screen.browser.page.app_root.innerHTML
     with pytest.raises(Refused, match="ask for the link to edit"):
         await app.member.propose(Add(1))
     assert "You can only look" in screen.text("message")
@@ -98,5 +106,5 @@ async def test_it_shows_nothing_that_it_cannot_apply(
     screen: Screen, configuration: dict[str, Any], sentence: str
 ) -> None:
     screen.keepers.has(1, **configuration)
-    assert sentence in screen.text("error-text")
-    assert screen.browser.page.shell.screen == "error"
+    assert sentence in screen.error
+    assert screen.browser.page.screen == "error"

@@ -2,18 +2,23 @@
 
 from collections.abc import AsyncIterator
 from typing import Any
+from unittest.mock import Mock
 
 import msgspec
 import pytest
 
+from tests.unit.web.fake_page import FakePage
 from wraft.core import Context, Refused, command
 from wraft.core.config import Config
 from wraft.core.errors import CommandFailed, RaftError, Stopped
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.observability.events import Event, RoleChanged
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import until
 from wraft.web.shell.window_member import WindowMember
+from wraft.web.storage.cluster_store import ClusterStore
 
 KEY = "0123456789abcdef0123456789abcdef"
 INTERNALS: Any = object()
@@ -45,15 +50,23 @@ def make_node(queue: dict[int, bytes] | None = None, *, bootstrap: bool = True) 
     )
 
 
-@pytest.fixture
-def failures() -> list[RaftError]:
-    return []
+def make_member(page: FakePage, node: Node[Any, Any], **options: bool) -> WindowMember:
+    store = ClusterStore(FakeArea(), fake_browser(FakeIndexedDb()), "counter", KEY)
+    return WindowMember(page, node, store, "/", INTERNALS, **options)
 
 
 @pytest.fixture
-async def member(failures: list[RaftError]) -> AsyncIterator[WindowMember]:
+def failures(monkeypatch: pytest.MonkeyPatch) -> list[RaftError]:
+    """The errors that the room has reported, or has left to the app."""
+    found: list[RaftError] = []
+    monkeypatch.setattr(WindowMember, "_on_failure", lambda _, error: found.append(error))
+    return found
+
+
+@pytest.fixture
+async def member(html: FakePage) -> AsyncIterator[WindowMember]:
     async with make_node() as node:
-        yield WindowMember(node, KEY, "/", failures.append, INTERNALS)
+        yield make_member(html, node)
 
 
 async def test_a_failed_proposal_is_raised_and_reported(
@@ -81,26 +94,29 @@ async def test_an_unknown_command_is_a_type_error(
     assert [type(error) for error in failures] == [CommandFailed], "the user learns of it"
 
 
-async def test_a_stopped_member_fails_like_others(failures: list[RaftError]) -> None:
+async def test_a_stopped_member_fails_like_others(
+    html: FakePage, failures: list[RaftError]
+) -> None:
     async with make_node() as node:
-        member = WindowMember(node, KEY, "/", failures.append, INTERNALS)
+        member = make_member(html, node)
     with pytest.raises(Stopped):
         await member.propose(Add(1))
     assert [type(error) for error in failures] == [Stopped]
 
 
 async def test_without_a_leader_changes_wait_for_the_next_start(
+    html: FakePage,
     failures: list[RaftError],
 ) -> None:
     queue: dict[int, bytes] = {}
     async with make_node(queue, bootstrap=False) as node:
-        member = WindowMember(node, KEY, "/", failures.append, INTERNALS)
+        member = make_member(html, node)
         assert member.can_write
         member.propose(Add(1))
         member.propose(Add(13))
         assert [change.command for change in member.changes] == [Add(1), Add(13)]
     async with make_node(queue) as node:
-        member = WindowMember(node, KEY, "/", failures.append, INTERNALS, keeps_refused=True)
+        member = make_member(html, node, keeps_refused=True)
         member.continue_changes()
         assert await member.propose(Add(2)) == 3
         (refused,) = member.changes
@@ -109,9 +125,9 @@ async def test_without_a_leader_changes_wait_for_the_next_start(
         assert not any(member.changes)
 
 
-async def test_the_optimistic_state_has_the_changes_that_wait() -> None:
+async def test_the_optimistic_state_has_the_changes_that_wait(html: FakePage) -> None:
     async with make_node(bootstrap=False) as node:
-        member = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+        member = make_member(html, node)
         assert member.optimistic_state is member.state
         for amount in (1, 13, 2):
             member.propose(Add(amount))
@@ -130,11 +146,11 @@ class Dice(msgspec.Struct):
             context.random.random()
 
 
-async def test_commands_that_are_refused_or_random_are_not_guessed() -> None:
+async def test_commands_that_are_refused_or_random_are_not_guessed(html: FakePage) -> None:
     storage, transport = MemoryStorage(), MemoryNetwork().transport()
     node: Node[Any, Any] = Node(Dice(), node_id="a" * 16, storage=storage, transport=transport)
     async with node:
-        room = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+        room = make_member(html, node)
         for how in ("first", "refused", "random", "last"):
             room.do.throw(how)
         assert room.optimistic_state.throws == ["aa first True", "aa last True"]
@@ -155,13 +171,14 @@ async def test_links_keep_the_cluster_key(member: WindowMember) -> None:
     assert (member.route, member.internals) == ("/", INTERNALS)
 
 
-async def test_data_without_a_title_is_called_by_its_first_contents() -> None:
-    titles: list[str] = []
-    member = WindowMember(make_node(), KEY, "/", lambda _: None, INTERNALS, on_title=titles.append)
+async def test_data_without_a_title_is_called_by_its_first_contents(html: FakePage) -> None:
+    member = make_member(html, make_node())
     member.set_title("Tools", ["Ladder"])
+    assert (html.title, html.data_title) == ("Tools", "Tools")
     member.set_title("", ["Ladder", "Drill", "Saw", "Hammer"])
+    assert html.title == "Ladder, Drill, Saw"
     member.set_title("")
-    assert titles == ["Tools", "Ladder, Drill, Saw", ""]
+    assert (html.title, html.data_title) == ("counter", "")
 
 
 async def test_callbacks_get_results_and_errors_that_are_not_reported(
@@ -178,10 +195,10 @@ async def test_callbacks_get_results_and_errors_that_are_not_reported(
     assert failures == []
 
 
-async def test_events_arrive_until_the_subscription_ends() -> None:
+async def test_events_arrive_until_the_subscription_ends(html: FakePage) -> None:
     events: list[Event] = []
     node = make_node()
-    member = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+    member = make_member(html, node)
     end = member.observe_events(events.append)
     async with node:
         assert any(isinstance(event, RoleChanged) for event in events)
@@ -190,7 +207,7 @@ async def test_events_arrive_until_the_subscription_ends() -> None:
     assert events == []
 
 
-async def test_a_countdown_draws_the_page_until_it_has_ended() -> None:
+async def test_a_countdown_draws_the_page_until_it_has_ended(html: FakePage) -> None:
     async with make_node() as node:
         shown: list[tuple[int, int]] = []
         start = node.now()
@@ -198,7 +215,8 @@ async def test_a_countdown_draws_the_page_until_it_has_ended() -> None:
         def draw() -> None:
             shown.append((room.seconds_until(start + 60.9), room.seconds_until(start + 0.05)))
 
-        room = WindowMember(node, KEY, "/", print, INTERNALS, on_refresh=draw)
+        room = make_member(html, node)
+        html.show_app(Mock(refresh=draw), room)
         draw()
         await until(lambda: shown[-1][1] == 0, "the end of the short countdown", 60)
         assert room.seconds_until(start - 5) == 0

@@ -23,6 +23,8 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
 `autofocus`
     The element gets the focus when it appears with a true value, or changes to another true one.
     Otherwise, if the keyboard's focus is in an element that goes, the nearest control gets it.
+`modal`
+    Whether a `dialog` is open. Set it to False in `on_close`, which is also called for Escape.
 `on_click`, `on_blur`, and so on for each DOM event
     A function without arguments. It may be async. See also `with_event`.
 `on_input`, `on_change`
@@ -51,7 +53,7 @@ Child: TypeAlias = "Element | str | float | Decimal | bool | Iterable[Child] | N
 Node: TypeAlias = "Element | str | list[Node] | None"
 """A `Child` as an element stores it. None and lists stay, so their siblings keep their places."""
 
-_FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "spellcheck")
+_FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "modal", "spellcheck")
 _READ_AS_HTML: Final = frozenset({"innerhtml", "outerhtml", "dangerouslysetinnerhtml", "srcdoc"})
 
 

@@ -24,10 +24,8 @@ import wraft.transport.keeper
 import wraft.transport.webrtc.browser.js_types
 import wraft.transport.webrtc.transport
 import wraft.web.app
-import wraft.web.page.document
 import wraft.web.page.settings
 import wraft.web.runtime.event_loop
-import wraft.web.services
 import wraft.web.shell.member_runner
 import wraft.web.shell.overview
 import wraft.web.shell.viewing

@@ -146,28 +146,54 @@ class _ViewPage:
     """The `Page` of an `App`."""
 
     viewable = True
-    _room: FullRoom[Any]
-    _show: Callable[[str], None]
+    _root: Root
 
     def __init__(self, app: App[Any]) -> None:
         self.make_state = app.make_state
         self.missing_items = app.missing_items
         self.keeps_refused = app.keeps_refused
         self._app = app
-        self._encoder = Encoder()
-        self._tasks: set[asyncio.Future[Any]] = set()
 
     def mount(self, room: FullRoom[Any], root: JsElement) -> None:
-        # Only a browser has these modules. `boot.mjs` registers the second one.
-        proxy = importlib.import_module("pyodide.ffi").create_proxy(self._on_event)
-        self._show = importlib.import_module("wraft_view").mount(root, proxy)
-        self._room = room
+        def view() -> Child:
+            return self._app.view(room.optimistic_state, room)
+
+        self._root = Root(root, view, refresh=room.refresh, report=room.report)
         if self._app.start is not None:
             self._app.start(room)
         self.refresh()
 
     def refresh(self) -> None:
-        self._show(self._encoder.encode(self._app.view(self._room.optimistic_state, self._room)))
+        self._root.draw()
+
+
+class Root:
+    """Shows a view in a DOM element, and calls the handlers of its elements. Needs a browser.
+
+    :param refresh: calls `draw` soon
+    :param report: gets the exceptions of handlers
+    """
+
+    def __init__(
+        self,
+        element: JsElement,
+        view: Callable[[], Child],
+        *,
+        refresh: Callable[[], object],
+        report: Callable[[Exception], None],
+    ) -> None:
+        self._view = view
+        self._refresh = refresh
+        self._report = report
+        self._encoder = Encoder()
+        self._tasks: set[asyncio.Future[Any]] = set()
+        # Only a browser has these modules. `boot.mjs` registers the second one.
+        proxy = importlib.import_module("pyodide.ffi").create_proxy(self._on_event)
+        self._show = importlib.import_module("wraft_view").mount(element, proxy)
+
+    def draw(self) -> None:
+        """Call the view, and update the DOM."""
+        self._show(self._encoder.encode(self._view()))
 
     def _on_event(self, number: int, kind: str, value: str, event: Any, form: Any = None) -> bool:
         """Call a handler, and draw. Return whether that failed.
@@ -185,25 +211,25 @@ class _ViewPage:
                 self._tasks.add(task)
                 task.add_done_callback(partial(self._on_done, form))
             if kind == "mount" or inspect.iscoroutine(result):
-                self._room.refresh()  # after the task has begun
+                self._refresh()  # after the task has begun
             else:
-                self.refresh()  # At once: the next key must find the field that this click opens.
+                self.draw()  # now, so that the next key finds the field that this click opens
         except InvalidField as error:
             if not form.complain(*error.args):
-                self._room.report(error)
+                self._report(error)
             return True
         except Exception as error:  # noqa: BLE001  (the app's code)
-            self._room.report(error)
+            self._report(error)
             return True
         return False
 
     def _on_done(self, form: Any, task: asyncio.Future[Any]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and isinstance(error := task.exception(), Exception):
-            self._room.report(error)
+            self._report(error)
             if form:
                 form.undo()
-        self._room.refresh()
+        self._refresh()
 
 
 # --- the fields of a form -------------------------------------------------------------------------

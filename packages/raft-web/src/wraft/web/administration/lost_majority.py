@@ -11,8 +11,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import is_keeper
-from wraft.web.notices.status_panel import term_text, title_of
+from wraft.core import generation_of, is_keeper
+from wraft.web import html as h
+from wraft.web.administration.membership import title_of
 from wraft.web.page.messages import Question
 
 if TYPE_CHECKING:
@@ -44,11 +45,13 @@ class MajorityWatch:
         self._survey_logs = survey_logs
         self._surveyed: float | None = None
         self._lost_since: float | None = None
+        self.offers = False
+        """Whether the panel offers a new cluster."""
         self.asks = False
         """Whether to ask the user about a new cluster, and not only to offer it in the panel."""
 
-    def update(self, status: Status, now: float) -> bool:
-        """Return whether to offer a new cluster. Call it a few times in each `SURVEY_INTERVAL`.
+    def update(self, status: Status, now: float) -> None:
+        """Update `offers` and `asks`. Call it a few times in each `SURVEY_INTERVAL`.
 
         :param now: seconds on a monotonic clock
         """
@@ -66,7 +69,7 @@ class MajorityWatch:
         lost_for = 0.0 if self._lost_since is None else now - self._lost_since
         waiting_helps = not (status.recovering_members or status.stuck_entry)
         self.asks = lost_for >= (ASK_AFTER if waiting_helps else OFFER_AFTER)
-        return lost_for >= OFFER_AFTER
+        self.offers = lost_for >= OFFER_AFTER
 
 
 def needs_new_cluster(status: Status) -> bool:
@@ -137,26 +140,11 @@ class MemberLog(NamedTuple):
     newest: bool  # no connected member has newer data
 
 
-class NewClusterOffer(NamedTuple):
-    """The offer to force a new cluster from this member."""
+def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
+    """Say why nothing is saved, how to avoid a new cluster, and which device has the newest data.
 
-    why: str
-    wait: str  # how to avoid it, which loses no data
-    logs: tuple[MemberLog, ...]
-    advice: str
-
-    def with_names(self, replace: Callable[[str], str]) -> NewClusterOffer:
-        """Return the offer with people's names.
-
-        :param replace: replaces the ids of members in a text
-        """
-        logs = tuple(log._replace(node_id=replace(log.node_id)) for log in self.logs)
-        texts = (replace(self.why), replace(self.wait), logs, replace(self.advice))
-        return NewClusterOffer(*texts)
-
-
-def new_cluster_offer(status: Status) -> NewClusterOffer:
-    """The offer while `needs_new_cluster`."""
+    :param with_names: replaces the ids of members in a text by people's names
+    """
     logs = member_logs(status)
     newest = {log.node_id for log in logs if log.newest}
     if status.node_id in newest:
@@ -166,8 +154,22 @@ def new_cluster_offer(status: Status) -> NewClusterOffer:
     if status.stuck_entry:
         why = f"This page cannot carry out change number {status.stuck_entry}, so all others wait."
         wait = "Reload the page first: a newer version may be able to. Otherwise drop the change."
-        return NewClusterOffer(why, wait, tuple(logs), advice)
-    return NewClusterOffer(_why(status), _wait(status), tuple(logs), advice)
+    else:
+        why, wait = _why(status), _wait(status)
+    rows = [
+        h.li(
+            h.span(log.title.capitalize() or with_names(log.node_id), h.small(log.facts)),
+            log.newest and h.b("newest data", class_="best"),
+        )
+        for log in logs
+    ]
+    return (
+        h.p(with_names(why), data_testid="new-cluster-why"),
+        h.p(with_names(wait), data_testid="new-cluster-wait"),
+        h.h2("What each device has", id="raft-logs"),
+        h.ul(rows, class_="rows", aria_labelledby="raft-logs", data_testid="logs"),
+        h.p(with_names(advice), data_testid="new-cluster-advice"),
+    )
 
 
 def member_logs(status: Status) -> list[MemberLog]:
@@ -297,6 +299,12 @@ def _facts(status: Status, node_id: str) -> str:
     saved = "all surely saved" if commit == last else f"surely saved up to {commit}"
     more = "; may have lost more" if recovering else ""
     return f"changes up to number {last} (term {term_text(term)}), {saved}{more}"
+
+
+def term_text(term: int) -> str:
+    """A term as text. Its upper 32 bits count how often a new cluster was forced."""
+    generation = generation_of(term)
+    return f"{term % 2**32} of generation {generation}" if generation else str(term)
 
 
 def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:

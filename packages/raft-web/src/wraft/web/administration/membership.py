@@ -1,15 +1,18 @@
-"""Replaces or removes a member that is not connected, when the user wants it.
+"""Lists the members, and replaces or removes one that is not connected when the user wants it.
 
 `wraft.core.Admin.change_members` does the work.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from itertools import cycle
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from wraft.core import errors, is_keeper
-from wraft.web.page.messages import Message, Question, error_text
+from wraft.web import html as h
+from wraft.web.page.messages import Message, Question, button, error_text
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status
@@ -38,6 +41,75 @@ class MemberAction(NamedTuple):
         if self.kind == "replace":
             return f"Replace {self.member} with {self.by}"
         return f"Remove {self.member}"
+
+
+def member_list(
+    status: Status,
+    with_names: Callable[[str], str],
+    in_flight: MemberAction | None,
+    ask: Callable[[MemberAction], None],
+) -> h.Child:
+    """Return all members of the configuration and all connected non-members, with their buttons."""
+
+    def offer(action: MemberAction) -> h.Element:
+        busy = action == in_flight  # It is not disabled, because it would lose the focus.
+        label = action.busy_label if busy else action.label
+        more = {"title": action.description, "aria_disabled": busy, "key": action.kind}
+        return button(label, action.kind, partial(ask, action), "plain", **more)
+
+    actions, rows = member_actions(status), []
+    known = (*status.voters, *status.outgoing, *status.learners, status.node_id, *status.connected)
+    for member in dict.fromkeys(known):
+        name = with_names(member)
+        title = title_of(status, member) if name == member else name
+        text = f"{title[0].upper()}{title[1:]} ({member})" if title else member
+        buttons = member in actions and h.span(map(offer, actions[member]), class_="actions")
+        rows.append(h.li(h.span(text, h.small(_facts(status, member))), buttons, key=member))
+    heading = h.h2("Members: ", h.span(_members_text(status), data_testid="members"))
+    return heading, h.ul(rows, class_="rows", data_testid="member-list")
+
+
+def _facts(status: Status, member: str) -> str:
+    is_here = member == status.node_id or member in status.connected
+    facts = [_role(status, member), "connected" if is_here else "not connected"]
+    if member in status.recovering_members:
+        facts.append("recovers lost data")
+    if (peer := status.progress.get(member)) is not None:
+        facts.append(f"has {peer.match_index}, next {peer.next_index}, {peer.in_flight} in flight")
+    return ", ".join(facts)
+
+
+def _members_text(status: Status) -> str:
+    """How many members there are: "3 voters, 1 learner"."""
+    parts = [_count(len(status.voters), "voter")]
+    if status.outgoing:
+        parts.append("changing")
+    if status.learners:
+        parts.append(_count(len(status.learners), "learner"))
+    return ", ".join(parts)
+
+
+def title_of(status: Status, node_id: str) -> str:
+    """What to call a member that is not another person's device; "" for all others."""
+    if is_keeper(node_id):
+        return "the server"
+    return "this device" if node_id == status.node_id else ""
+
+
+def _role(status: Status, node_id: str) -> str:
+    if node_id == status.leader:
+        return "leader"
+    if node_id in status.voters:
+        return "voter"
+    if node_id in status.outgoing:
+        return "leaving"
+    if node_id in status.other_clusters:
+        return "has the other version"
+    return "learner" if node_id in status.learners else "not a member yet"
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
 def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:

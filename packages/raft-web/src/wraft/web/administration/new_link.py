@@ -22,17 +22,18 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec import Struct
 
 from wraft.core import CLOSED, NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
+from wraft.storage.localstorage import lock_member
 from wraft.transport.common.cluster_key import new_key
+from wraft.web import html as h
 from wraft.web.administration.lost_majority import is_member, needs_new_cluster
-from wraft.web.page.messages import error_text
+from wraft.web.page.messages import banner, button, dialog, error_text, line
 from wraft.web.storage.cluster_store import LINK_NOTES, WaitingChanges
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.storage.localstorage import MemberLock
     from wraft.transport.keeper import KeeperTransport
     from wraft.web.app import FullRoom
-    from wraft.web.services import Services
+    from wraft.web.document import Document
     from wraft.web.storage.cluster_store import ClusterStore
 
 EARLIER: Final = "link/earlier"
@@ -77,34 +78,27 @@ class NewLink:
 
     :param keepers: this member's; None if the site has none
     :param keepers_of: makes a transport to the same keepers for another cluster key
-    :param lock: locks the cluster with this name for this tab
     :param restart: stops the member, awaits this, and starts again with the newest link
-    :param redraw: calls `draw` soon
     """
 
     def __init__(
         self,
-        services: Services,
+        document: Document,
         store: ClusterStore,
         node: Node[Any, Any],
         room: FullRoom[Any],
         *,
         keepers: KeeperTransport | None,
         keepers_of: Callable[[str], KeeperTransport],
-        lock: Callable[[str], Awaitable[MemberLock]],
         restart: Callable[[Callable[[], Awaitable[None]]], None],
-        redraw: Callable[[], None],
     ) -> None:
-        self._services = services
-        self._document = services.document
+        self._document = document
         self._store = store
         self._node = node
         self._room = room
         self._keepers = keepers
         self._keepers_of = keepers_of
-        self._lock = lock
         self._restart = restart
-        self._redraw = redraw
         self._notes = store.load(LINK_NOTES, _Notes)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._founder: str | None = None
@@ -114,22 +108,21 @@ class NewLink:
         self._left_behind: list[ClusterStore] = []
         """Earlier clusters in which this device has pending changes."""
         self._next_attempt = 0.0
+        self._dialog: str | None = None
+        """The problem that the open dialog shows, perhaps ""; None while it is closed."""
 
     def close(self) -> None:
         """The member stops."""
         for task in self._tasks.values():
             task.cancel()
-        self._document.find("part", "new-link").close()
 
     def _start(self, name: str, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Run `work`, unless it runs already."""
+        if not self._is_running(name):
+            self._tasks[name] = self._document.spawn(work())
 
-        async def report(task: asyncio.Task[None]) -> None:
-            await task
-
-        if name not in self._tasks or self._tasks[name].done():
-            self._tasks[name] = asyncio.ensure_future(work())
-            self._services.spawn(report(self._tasks[name]))
+    def _is_running(self, name: str) -> bool:
+        return name in self._tasks and not self._tasks[name].done()
 
     @property
     def _is_moving(self) -> bool:
@@ -140,7 +133,7 @@ class NewLink:
 
     def notice(self, status: Status) -> str:
         """Say that this link was replaced, and what to do; "" if it was not."""
-        noun = self._services.settings.noun
+        noun = self._document.settings.noun
         if self._moved_to:
             return f"This is the old link. The {noun} continues under a new one."
         if self._is_moving:
@@ -162,61 +155,83 @@ class NewLink:
             or any(log.closed for log in status.log_summaries.values())
         )
 
-    def draw(self, status: Status, *, has_app: bool) -> None:
-        """Update the banners."""
-        document, notice = self._document, self.notice(status)
-        document.show_text("old-link", notice if has_app else "")
-        document.show_part("open-new-link", shown=bool(self._moved_to) or self._is_moving)
-        can_make = not notice and status.problem is None
-        document.show_part("link-offer", shown=can_make and self._notes.offers)
-        document.show_part("link-menu", shown=can_make)
-        document.show_part("left-behind", shown=can_make and bool(self._left_behind))
-        # Without keepers, nobody may be left to say that this link was replaced.
-        is_alone = (
-            self._keepers is None and not status.connected and document.is_shown("new-cluster")
+    def can_make(self, status: Status) -> bool:
+        """Whether this device may replace the link."""
+        return status.problem is None and not self.notice(status)
+
+    def banners(self, status: Status, *, has_app: bool) -> h.Child:
+        """Return what the bar says about the link."""
+        if notice := self.notice(status):
+            can_open = bool(self._moved_to) or self._is_moving
+            open_ = button("Open the new link", "open-new-link", self._open, "plain primary")
+            text = h.span(notice, role="status", data_testid="old-link")
+            return has_app and banner("replaced", text, can_open and open_)
+        left_behind = bool(self._left_behind) and banner(
+            "left-behind",
+            "This device has changes that it made under the old link. The others lack them.",
+            button("Add them", "add-left-behind", lambda: self._restart(self._take_left_behind)),
         )
-        document.show_part("maybe-old-link", shown=can_make and is_alone)
-        document.find("testid", "invite").hidden = bool(notice)
+        offer = self._notes.offers and banner(
+            "link-offer",
+            "A removed device still has the link, so it can join again.",
+            h.span(
+                button("Make a new link…", "offered-new-link", self.open_dialog),
+                button("Keep this link", "decline-link", lambda: self._note(offers=False)),
+                class_="actions",
+            ),
+        )
+        return status.problem is None and (left_behind, offer)
+
+    def dialog(self) -> h.Element:
+        """Return the dialog that asks whether to make a new link."""
+        if self._dialog is None:
+            return dialog("new-link", None, self._close_dialog)
+        label = "Making it…" if self._is_running("make") else "Make a new link"
+        content = (
+            h.h2("Make a new link?", id="raft-new-link"),
+            h.p(
+                "This shuts out people who should not have the link. The old one then shows "
+                "nothing newer, and neither does its link to view. People keep what they have "
+                "seen so far."
+            ),
+            h.p("Only this device gets the new link. Send it to everybody who should stay."),
+            h.p("Keep this page open until it shows the new link.", class_="quiet"),
+            line("new-link-problem", self._dialog, "problem", "alert"),
+            h.p(
+                button(label, "make-link", self._on_make, "danger"),
+                button("Keep this link", "close-new-link", self._close_dialog, "", autofocus=True),
+                class_="buttons",
+            ),
+        )
+        return dialog("new-link", content, self._close_dialog)
 
     def offer(self) -> None:
         """The user has removed a device."""
         self._note(offers=True)
 
-    def act(self, action: str) -> bool:
-        """Handle a click. Returns False if others must handle it."""
-        match action:
-            case "new-link":
-                self._open_dialog()
-            case "make-link":
-                self._start("make", self._make)
-            case "close-new-link":
-                self._document.find("part", "new-link").close()
-            case "decline-link":
-                self._note(offers=False)
-            case "open-new-link" if self._moved_to:
-                self._restart(lambda: self._hand_over(self._store.with_key(self._moved_to)))
-            case "open-new-link" if self._is_moving:
-                self._start("move", self._move)
-            case "add-left-behind":
-                self._restart(self._take_left_behind)
-            case _:
-                if action == "keep-on-devices":
-                    self._note(keeps=False)
-                return False
-        return True
+    def forget_keeping(self) -> None:
+        """The user has chosen that the keepers shall not store this cluster."""
+        self._note(keeps=False)
+
+    def _open(self) -> None:
+        if self._moved_to:
+            self._restart(lambda: self._hand_over(self._store.with_key(self._moved_to)))
+        elif self._is_moving:
+            self._start("move", self._move)
 
     def _note(self, **changes: object) -> bool:
         """Change the notes. Returns False if the browser has no space for them."""
         for name, value in changes.items():
             setattr(self._notes, name, value)
-        self._redraw()
+        self._document.redraw()
         return self._store.save(LINK_NOTES, self._notes)
 
-    def _open_dialog(self) -> None:
-        document = self._document
-        document.show_text("new-link-problem", _NO_MAJORITY if self._lacks_majority() else "")
-        document.find("part", "invite").close()
-        document.find("part", "new-link").showModal()
+    def open_dialog(self) -> None:
+        """Ask whether to make a new link."""
+        self._dialog = _NO_MAJORITY if self._lacks_majority() else ""
+
+    def _close_dialog(self) -> None:
+        self._dialog = None
 
     def _lacks_majority(self) -> bool:
         """Whether no leader is to be expected. An election ends in a moment."""
@@ -226,21 +241,23 @@ class NewLink:
 
     # --- step 1 -----------------------------------------------------------------------------------
 
+    def _on_make(self) -> None:
+        self._dialog = ""
+        self._start("make", self._make)
+
     async def _make(self) -> None:
-        self._document.show_text("new-link-problem", "")
-        self._document.set_text("make-link", "Making it…")
+        problem = ""
         try:
             await self._close_cluster()
         except NoLeader:
-            self._document.show_text("new-link-problem", _NO_MAJORITY)
+            problem = _NO_MAJORITY
         except (OperationRefused, StorageFull) as error:
             problem = f"Nothing was changed: {error_text(error)}."
-            self._document.show_text("new-link-problem", problem)
         except RaftError:
             problem = "No answer came in time. If it has worked, this page opens the new link."
-            self._document.show_text("new-link-problem", problem)
-        finally:
-            self._document.set_text("make-link", "Make a new link")
+        if self._dialog is not None:
+            self._dialog = problem
+        self._document.redraw()
 
     async def _close_cluster(self) -> None:
         node, admin = self._node, self._node.admin
@@ -270,9 +287,8 @@ class NewLink:
         metadata = self._node.admin.metadata
         if status.closed and self._founder is None and not self._moved_to:
             self._founder = metadata[CLOSED].decode("latin-1")
-            for dialog in "new-link", "invite":
-                self._document.find("part", dialog).close()
-            self._services.messages.dismiss(_MADE)
+            self._close_dialog()
+            self._document.messages.dismiss(_MADE)
             if self._is_moving:
                 self._start("move", self._move)
         if metadata.get(EARLIER, b"") != self._earlier:
@@ -285,7 +301,7 @@ class NewLink:
         try:
             await self._prepare(new)
         except RaftError as error:
-            self._services.messages.show(
+            self._document.messages.show(
                 f"This device cannot use the new link: {error_text(error)}. Nothing is lost."
             )
             return
@@ -319,14 +335,14 @@ class NewLink:
     ) -> None:
         """If another tab has one of the two, they stay, and the new cluster offers to add them."""
         with suppress(StorageInUse):
-            lock = await self._lock(locked.name)
+            lock = await lock_member(locked.app, locked.name, locked.name)
             try:
                 self._queue_of(old).move_to(self._queue_of(new))
             finally:
                 lock.release()
 
     def _queue_of(self, store: ClusterStore) -> WaitingChanges:
-        return WaitingChanges(store, self._services.tab_area, lambda _: None)
+        return WaitingChanges(store, self._document.window.sessionStorage, lambda _: None)
 
     # --- step 4 -----------------------------------------------------------------------------------
 
@@ -334,7 +350,7 @@ class NewLink:
         """Finish what the move has left. Call it now and then."""
         notes = self._notes
         if notes.is_new:
-            self._services.messages.show(_MADE, "note")
+            self._document.messages.show(_MADE, "note")
             self._note(is_new=False)
         if self._moved_to or self._is_moving:  # What is left to do moves along.
             return
@@ -342,7 +358,7 @@ class NewLink:
             self._start("keepers", self._tell_keepers)
 
     async def _tell_keepers(self) -> None:
-        notes, keepers, messages = self._notes, self._keepers, self._services.messages
+        notes, keepers, messages = self._notes, self._keepers, self._document.messages
         if keepers is None or self._founder is not None:  # A closed cluster needs no copy.
             self._note(keeps=False)
         elif notes.keeps:

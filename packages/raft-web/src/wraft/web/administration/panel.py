@@ -1,41 +1,55 @@
-"""Shows the members and what the user can decide about them, and carries the decisions out."""
+"""The panel "Details" and its banners: the members, the storage, and what the user can decide."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from enum import Enum, auto
-from typing import TYPE_CHECKING, Any, Final
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from wraft.core.observability.fault_tolerance import describe_fault_tolerance
+from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
+from wraft.transport.common.cluster_key import Durability
+from wraft.web import html as h
 from wraft.web.administration.lost_majority import (
     MajorityWatch,
+    describe_offer,
     needs_new_cluster,
-    new_cluster_offer,
     new_cluster_question,
+    term_text,
 )
 from wraft.web.administration.membership import (
     MemberAction,
     change_member,
-    member_actions,
+    member_list,
     member_question,
 )
-from wraft.web.notices.recovering_members import CatchUpNotices
-from wraft.web.notices.status_panel import member_rows, storage_rows, storage_warning
-from wraft.web.page.messages import Message, Question
+from wraft.web.page.messages import Question, banner, button, size_text
+from wraft.web.storage.storage_manager import StorageEstimate
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.web.administration.lost_majority import MemberLog
-    from wraft.web.elements import JsElement
-    from wraft.web.notices.status_panel import MemberRow, Row
-    from wraft.web.page.document import ShellDocument
-    from wraft.web.services import Services
+    from wraft.transport.webrtc import IntroducerStatus
+    from wraft.transport.webrtc.browser.transport import BrowserTransport
+    from wraft.web.app import Internals
+    from wraft.web.document import Document
 
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""
-BRIEF: Final = 8.0
-"""Seconds for which good news is shown."""
 
+_STORAGE_ROWS: Final = frozenset({"durability", "storage-used", "site-storage", "promise"})
+"""The rows that do not need to know Raft."""
+
+_REMOVED: Final = (
+    "This device was removed by another one. You can still read its copy, which gets no changes "
+    "any more. If it joins again, it keeps this copy aside: the others may lack some of its "
+    "changes."
+)
+_SPLIT: Final = (
+    "There are two versions of this {noun}: some devices went on without the others. Decide which "
+    "one to keep, and switch on the devices that have the other."
+)
 _REJOIN: Final = Question(
     "Delete this device's copy?",
     (
@@ -80,148 +94,164 @@ class AdministrationPanel:
     :param with_names: replaces members' ids in a text by people's names
     :param keep_copy: keeps this device's state as an old version, and returns whether it could
     :param on_removed: called when the user has removed a device
-    :param clock: returns seconds, and never goes back
     """
 
     def __init__(
         self,
+        document: Document,
         node: Node[Any, Any],
-        services: Services,
         *,
-        redraw: Callable[[], None],
         restart: Callable[[AfterStop], None],
         local_space: Callable[[], int | None],
         with_names: Callable[[str], str],
         keep_copy: Callable[[], bool],
-        on_removed: Callable[[], None] = lambda: None,
-        clock: Callable[[], float] = time.monotonic,
+        on_removed: Callable[[], None],
     ) -> None:
+        self.is_open = False
+        self.majority = MajorityWatch(node.admin.survey_logs)
+        self._document = document
         self._node = node
-        self._services = services
-        self._document = services.document
-        self._messages = services.messages
-        self._storage_manager = services.storage_manager
-        self._redraw = redraw
         self._restart = restart
         self._measure_local_space = local_space
         self._with_names = with_names
         self._keep_copy = keep_copy
         self._on_removed = on_removed
-        self._clock = clock
-        self._members = _MemberList(services.document)
-        self._majority = MajorityWatch(node.admin.survey_logs)
-        self._catch_up_notices = CatchUpNotices()
-        self._under_way: MemberAction | None = None
-        self._storage_checked: float | None = None
+        self._in_flight: MemberAction | None = None
+        self._next_storage_check = 0.0
         self._local_space: int | None = None
-        self._offers_new_cluster = False
-
-    def rows(self) -> list[Row]:
-        """More rows for the status panel."""
-        return storage_rows(self._storage_manager.estimate)
-
-    # --- updates --------------------------------------------------------------------------------
+        self._offer_requests = 0
+        """How often the user has asked to see the current offer of a new cluster."""
 
     def poll(self, status: Status) -> None:
         """Check what no event reports. Call it once a second while the page is visible."""
-        now = self._clock()
-        offers = self._majority.update(status, now)
-        if offers or offers is not self._offers_new_cluster:
-            self._offers_new_cluster = offers
-            self._redraw()
-        if self._storage_checked is None or now - self._storage_checked >= STORAGE_INTERVAL:
-            self._storage_checked = now
-            self._services.spawn(self._check_storage())
+        now, offered = time.monotonic(), self.majority.offers
+        self.majority.update(status, now)
+        if not self.majority.offers:
+            self._offer_requests = 0
+        if self.is_open or offered or self.majority.offers:
+            self._document.redraw()
+        if now >= self._next_storage_check:
+            self._next_storage_check = now + STORAGE_INTERVAL
+            self._document.spawn(self._check_storage())
 
     async def _check_storage(self) -> None:
-        await self._storage_manager.refresh()
+        await self._document.storage_manager.refresh()
         self._local_space = self._measure_local_space()
-        self._redraw()
+        self._document.redraw()
 
-    def on_status(self, status: Status) -> None:
-        """Report members that catch up after amnesia, and those that have caught up."""
-        notices = self._catch_up_notices.update(status)
-        for text in notices.over:
-            self._messages.dismiss(text)
-        for text in notices.new:
-            self._messages.show(text, "note")
-        for text in notices.brief:
-            self._note(text)
+    # --- views ----------------------------------------------------------------------------------
 
-    # --- drawing --------------------------------------------------------------------------------
+    def banners(self, status: Status) -> h.Child:
+        """Return the banners that ask for a decision, or warn of a full storage."""
+        document, lost = self._document, None
+        if self.majority.asks and status.stuck_entry:
+            options = button("Go on without it…", "stuck-options", self.show_offer)
+            lost = banner("stuck", "If reloading does not help, you can drop that change.", options)
+        elif self.majority.asks:
+            options = button(
+                "Are the others gone for good?", "new-cluster-options", self.show_offer
+            )
+            lost = banner("lost", None, options, kind="calm")
+        split = bool(status.other_clusters) and banner(
+            "split",
+            _SPLIT.format(noun=document.settings.noun),
+            button("Switch this device…", "switch-version", self._ask_to_switch),
+        )
+        removed = status.removed and banner(
+            "removed", _REMOVED, button("Join again", "rejoin", self._rejoin), kind="halted"
+        )
+        warning = storage_warning(document.storage_manager.estimate, local_space=self._local_space)
+        full = warning and h.p(warning, class_="banner", data_testid="storage-warning")
+        return lost, split, removed, full
 
-    def draw(self, status: Status) -> None:
-        """Update the panel's elements, and its banners."""
-        document, estimate = self._document, self._storage_manager.estimate
-        rows = [row.with_name(self._with_names(row.node_id)) for row in member_rows(status)]
-        self._members.show(rows, member_actions(status), self._under_way)
-        self._draw_offer(status)
-        document.show_part("split", shown=bool(status.other_clusters))
-        document.show_part("removed", shown=status.removed)
-        warning = storage_warning(estimate, local_space=self._local_space)
-        document.show_text("storage-warning", warning)
-        document.show_part("ask-to-keep", shown=estimate.persisted is False)
+    def toggle(self) -> h.Element:
+        """Return the button that opens and closes the panel."""
 
-    def _draw_offer(self, status: Status) -> None:
-        """Show the offer to force a new cluster from this member, or hide it."""
-        document = self._document
-        asks, is_stuck = self._offers_new_cluster and self._majority.asks, status.stuck_entry > 0
-        document.show_part("lost", shown=asks and not is_stuck)
-        document.show_part("stuck", shown=asks and is_stuck)
-        document.show_part("new-cluster", shown=self._offers_new_cluster)
-        if not self._offers_new_cluster:
-            return
-        offer = new_cluster_offer(status).with_names(self._with_names)
+        def toggle() -> None:
+            self.is_open = not self.is_open
+
+        more = {"aria_expanded": self.is_open, "aria_controls": "raft-panel"}
+        return button("Details", "panel-toggle", toggle, "plain details", **more)
+
+    def view(self, status: Status, facts: Sequence[Row], save: Callable[[], None]) -> h.Element:
+        """Return the panel.
+
+        :param facts: see `status_rows`
+        :param save: saves the state as a file
+        """
+        document, estimate = self._document, self._document.storage_manager.estimate
+        noun, rows = document.settings.noun, [*facts, *storage_rows(estimate)]
+        keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
+        for_everybody = h.div(
+            h.h2("A copy to keep"),
+            h.p(
+                f"Under “Your {noun}s” you can open it again, as a new {noun}.",
+                class_="quiet about-overview",
+            ),
+            h.p(button("Save as a file", "save-file", save), class_="buttons"),
+            member_list(status, self._with_names, self._in_flight, self._ask_to_change),
+            h.h2("Storage"),
+            h.dl(row.view() for row in rows if row.name in _STORAGE_ROWS),
+            estimate.persisted is False and h.p(keep, class_="buttons"),
+        )
+        for_experts = h.div(
+            h.h2("For experts: the state of Raft"),
+            h.dl(row.view() for row in rows if row.name not in _STORAGE_ROWS),
+        )
+        return h.div(
+            self.majority.offers and self._offer(status),
+            h.div(for_everybody, for_experts, class_="columns"),
+            id="raft-panel",
+            class_="panel",
+            role="region",
+            aria_label="Details",
+            tabindex=0,
+            hidden=not self.is_open,
+        )
+
+    def _offer(self, status: Status) -> h.Element:
+        is_stuck, is_requested = status.stuck_entry > 0, self._offer_requests > 0
         title = "If a change blocks all others" if is_stuck else "If the others are gone for good"
-        document.find("field", "new-cluster-title").textContent = title
-        document.set_text("new-cluster-why", offer.why)
-        document.set_text("new-cluster-wait", offer.wait)
-        document.set_text("new-cluster-advice", offer.advice)
-        document.fill("logs", offer.logs, lambda: [self._log(log) for log in offer.logs])
-
-    def _log(self, log: MemberLog) -> JsElement:
-        make = self._document.make
-        name = log.title.capitalize() or log.node_id
-        title = make("span", "", name, make("small", "", log.facts))
-        newest = [make("b", "best", "newest data")] if log.newest else []
-        item: JsElement = make("li", "", title, *newest)
-        return item
+        force = button(
+            "Go on with this device's copy", "force-new-cluster", self._ask_to_force, "danger"
+        )
+        return h.details(
+            h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
+            describe_offer(status, self._with_names),
+            h.p(force, class_="buttons"),
+            class_="decision",
+            open=is_requested,
+            key=self._offer_requests,  # Each request opens it, also if the user has closed it.
+        )
 
     # --- decisions ------------------------------------------------------------------------------
 
-    def act(self, action: str, data: Callable[[str], str]) -> None:
-        """Handle a click. Ignores actions that are not the panel's.
+    def show_offer(self) -> None:
+        """Open the panel at the offer of a new cluster."""
+        self.is_open = True
+        self._offer_requests += 1
 
-        :param data: returns a `data-` attribute of the clicked element
-        """
-        match action:
-            case "new-cluster":
-                self._document.expand("panel", expanded=True)
-                self._document.find("part", "new-cluster").open = True
-                self._document.find("field", "new-cluster-title").focus()
-            case "force-new-cluster":
-                self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
-            case "replace" | "remove":
-                self._ask_to_change(MemberAction(action, data("member"), data("by")))
-            case "start-here":
-                self._restart(AfterStop.START)
-            case "rejoin":
-                self._rejoin()
-            case "switch-version":
-                self._ask(_switch_question(self._node.status()), self._rejoin)
-            case "keep":
-                self._services.request_persistence()
-
-    def _ask(self, question: Question, on_confirm: Callable[[], None]) -> None:
-        lines = [self._with_names(line) for line in question.lines]
-        title = self._with_names(question.title)
-        self._services.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+    def start_empty(self) -> None:
+        """Give up waiting for the data, and start a cluster with this key."""
+        self._restart(AfterStop.START)
 
     def _rejoin(self) -> None:
+        """Join as a new member. If this device's copy cannot be kept aside, ask first."""
         if self._keep_copy():
             self._restart(AfterStop.REJOIN)
         else:
-            self._ask(_REJOIN, lambda: self._restart(AfterStop.REJOIN))
+            self._ask(_REJOIN, partial(self._restart, AfterStop.REJOIN))
+
+    def _ask(self, question: Question, on_confirm: Callable[[], object]) -> None:
+        lines = [self._with_names(line) for line in question.lines]
+        title = self._with_names(question.title)
+        self._document.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+
+    def _ask_to_switch(self) -> None:
+        self._ask(_switch_question(self._node.status()), self._rejoin)
+
+    def _ask_to_force(self) -> None:
+        self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
 
     def _force_new_cluster(self) -> None:
         status = self._node.status()
@@ -233,103 +263,159 @@ class AdministrationPanel:
             self._note("Enough devices are back: nothing was changed.")
 
     def _ask_to_change(self, action: MemberAction) -> None:
-        if self._under_way is not None:
+        if self._in_flight is not None:
             self._note("Another change is under way. Try again in a moment.")
             return
         question = member_question(action, self._node.status())
-        self._ask(question, lambda: self._services.spawn(self._change_member(action)))
+        self._ask(question, lambda: self._document.spawn(self._change_member(action)))
 
     async def _change_member(self, action: MemberAction) -> None:
         if action.member in self._node.status().connected:
             self._note(f"{action.member} is back: nothing was changed.")
-        elif self._under_way is None:
-            self._under_way = action
-            self._redraw()
-            try:
-                self._report(message := await change_member(self._node.admin, action))
-                if message.kind == "note":
-                    self._on_removed()
-            finally:
-                self._under_way = None
-                self._redraw()
+        elif self._in_flight is None:
+            self._in_flight = action
+            self._document.redraw()
+            message = await change_member(self._node.admin, action)
+            self._in_flight = None
+            self._document.redraw()
+            if message.kind == "note":
+                self._note(message.text)
+                self._on_removed()
+            else:
+                self._document.messages.show(self._with_names(message.text))
 
     def _note(self, text: str) -> None:
-        self._report(Message(text, "note"))
-
-    def _report(self, message: Message) -> None:
-        """Show an error until the user dismisses it, and a note for a moment."""
-        text = self._with_names(message.text)
-        self._messages.show(text, message.kind)
-        if message.kind == "note":
-            self._services.call_later(BRIEF, lambda: self._messages.dismiss(text))
+        self._document.messages.show_briefly(self._with_names(text))
 
 
-class _MemberList:
-    """The members, with the buttons of each.
+# --- the facts, in Raft's own words ---------------------------------------------------------------
 
-    A button remains the same element as long as its action is possible, so that a redraw does not
-    swallow a click.
+
+_INTRODUCER: Final = {
+    "connecting": "connecting",
+    "joined": "connected",
+    "lost": "offline (only newcomers need it)",
+    "refused": "refuses this device",
+}
+"""The texts for the states of `wraft.transport.webrtc.IntroducerState`."""
+
+_DURABILITY: Final = {
+    Durability.DISK: "on disk: a browser crash loses nothing",
+    Durability.BROWSER: "in the browser: a crash loses the last seconds",
+}
+
+
+class Row(NamedTuple):
+    """One fact. `name` is the row's `data-testid`."""
+
+    name: str
+    label: str
+    value: str
+
+    def view(self) -> h.Child:
+        """Return it as a part of a `dl`."""
+        return h.dt(self.label), h.dd(self.value, data_testid=self.name)
+
+
+def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> list[Row]:
+    """The rows of the panel in their order."""
+    used, quota = internals.storage_used, internals.storage_quota
+    return [
+        Row("fault-tolerance", "Cluster", describe_fault_tolerance(status).sentence),
+        Row("node-id", "This member", status.node_id),
+        Row("role", "Role", str(status.role).replace("_", "-")),
+        Row("leader", "Leader", status.leader or "none"),
+        Row("term", "Term", term_text(status.term)),
+        Row("voted-for", "Voted for", status.voted_for or "none"),
+        Row("last-log-index", "Last log entry", str(status.last_log_index)),
+        Row("last-log-term", "Term of that entry", term_text(status.last_log_term)),
+        Row("durable-index", "Stored up to", str(status.durable_index)),
+        Row("commit-index", "Committed up to", str(status.commit_index)),
+        Row("applied-index", "Applied up to", str(status.applied_index)),
+        Row("snapshot-index", "Compacted up to", str(status.snapshot_index)),
+        Row("durability", "Stored", _DURABILITY[Durability(internals.durability)]),
+        Row(
+            "storage-used",
+            "Storage used",
+            size_text(used) + (f" of {size_text(quota)}" if quota else ""),
+        ),
+        Row("state-version", "Version of the data", _versions_text(status)),
+        *_introducer_rows(str(transport.introducer_state), transport.introducers),
+    ]
+
+
+def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> list[Row]:
+    """Say whether this member can find others. If it has several introducers, also list them."""
+    text = _INTRODUCER.get(best, best)
+    if len(introducers) < 2:
+        problem = introducers[0].problem if introducers and best == "refused" else None
+        return [Row("introducer-state", "Introducer", f"{text}: {problem}" if problem else text)]
+    if best == "joined":
+        text += " (one is enough)"
+    rows = [Row("introducer-state", "Introducer", text)]
+    for number, one in enumerate(introducers, 1):
+        rows.append(Row(f"introducer-{number}", f"Introducer {number}", _describe(one)))
+    return rows
+
+
+def _describe(introducer: IntroducerStatus) -> str:
+    """Return its address without the scheme, and what it does."""
+    state = "cannot be reached" if introducer.state == "lost" else _INTRODUCER[introducer.state]
+    reason = f": {introducer.problem}" if introducer.state == "refused" else ""
+    return f"{introducer.address.partition('://')[2]}: {state}{reason}"
+
+
+def _versions_text(status: Status) -> str:
+    """The version that the cluster uses, and the one that this device knows."""
+    used, known = status.state_version, status.state_versions.get(status.node_id, 0)
+    return str(used) if used == known else f"{used}; this device knows {known}"
+
+
+# --- the space that is left -----------------------------------------------------------------------
+
+_LOW: Final = 100 * 1024 * 1024
+"""Bytes. With less than this, or than a tenth of the quota, the user is warned."""
+
+_PERSISTED: Final = {
+    True: "only by you: the browser promised to keep it",
+    False: "by the browser, when its disk is full",
+    None: "this browser does not say",
+}
+
+_ADVICE: Final = (
+    "When it is full, this device saves no more changes. Delete what you do not need here, or free "
+    "space in this browser."
+)
+
+
+def storage_rows(estimate: StorageEstimate) -> list[Row]:
+    """The rows of the status panel."""
+    usage = "this browser does not say"
+    if estimate.usage is not None and estimate.quota is not None:
+        usage = f"{size_text(estimate.usage)} of {size_text(estimate.quota)}"
+    return [
+        Row("site-storage", "All data of this site", usage),
+        Row("promise", "May be cleared", _PERSISTED[estimate.persisted]),
+    ]
+
+
+def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> str:
+    """A warning when little space is left; "" otherwise.
+
+    :param local_space: free code units of the site's local storage; None if this member does not
+        use it
     """
-
-    def __init__(self, document: ShellDocument) -> None:
-        self._document = document
-        self._names: dict[str, JsElement] = {}
-        self._facts: dict[str, JsElement] = {}
-        self._buttons: dict[MemberAction, JsElement] = {}
-        self._shape: object = None
-        self._texts: object = None
-
-    def show(
-        self,
-        rows: Sequence[MemberRow],
-        actions: Mapping[str, Sequence[MemberAction]],
-        under_way: MemberAction | None,
-    ) -> None:
-        shape = [(row.node_id, actions.get(row.node_id, ())) for row in rows]
-        texts = (rows, under_way)
-        if (shape, texts) == (self._shape, self._texts):
-            return
-        if shape != self._shape:
-            self._names, self._facts, self._buttons = {}, {}, {}
-            items = [self._member(*one) for one in shape]
-            self._document.find("field", "members").replaceChildren(*items)
-        self._shape, self._texts = shape, texts
-        for row in rows:
-            self._names[row.node_id].textContent = _name(row.node_id, row.title)
-            self._facts[row.node_id].textContent = _facts(row)
-        for action, button in self._buttons.items():
-            busy = action == under_way
-            button.textContent = action.busy_label if busy else action.label
-            # Not disabled: it would lose the keyboard's focus.
-            button.setAttribute("aria-disabled", str(busy).lower())
-
-    def _member(self, node_id: str, actions: Sequence[MemberAction]) -> JsElement:
-        make = self._document.make
-        name = self._names[node_id] = make("span", "")
-        facts = self._facts[node_id] = make("small", "")
-        made = [self._button(action) for action in actions]
-        group = [make("span", "actions", *made)] if made else []
-        item: JsElement = make("li", "", make("span", "", name, facts), *group, data_member=node_id)
-        return item
-
-    def _button(self, action: MemberAction) -> JsElement:
-        button: JsElement = self._document.make(
-            "button",
-            "plain",
-            type="button",
-            data_action=action.kind,
-            data_testid=action.kind,
-            data_member=action.member,
-            data_by=action.by,
-            title=action.description,
+    if local_space is not None and local_space < LOCAL_QUOTA // 10:
+        return (
+            "This browser's local storage for this site is almost full: "
+            f"{size_text(max(local_space, 0))} of {size_text(LOCAL_QUOTA)} are left. {_ADVICE}"
         )
-        self._buttons[action] = button
-        return button
-
-
-def _name(node_id: str, title: str) -> str:
-    return f"{title[0].upper()}{title[1:]} ({node_id})" if title else node_id
-
-
-def _facts(row: MemberRow) -> str:
-    return ", ".join(filter(None, (row.role, row.connection, row.recovering, row.progress)))
+    if estimate.usage is None or estimate.quota is None:
+        return ""
+    left = estimate.quota - estimate.usage
+    if left < min(estimate.quota // 10, _LOW):
+        return (
+            f"This browser's storage for this site is almost full: {size_text(max(left, 0))} of "
+            f"{size_text(estimate.quota)} are left. {_ADVICE}"
+        )
+    return ""

@@ -104,6 +104,7 @@ def _to_html(node: Node) -> str:
     attributes = dict(node.attributes)
     if attributes.pop("autofocus", False):
         attributes["data-autofocus"] = ""
+    attributes.pop("modal", None)
     if not attributes.get("checked"):
         attributes.pop("checked", None)
     texts = (

@@ -27,6 +27,8 @@ class ErrorScreen(NamedTuple):
 
     sentence: str
     hint: str
+    title: str = ""  # "" for that of `page.html`
+    button: str = ""  # likewise
 
 
 _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
@@ -74,6 +76,8 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
 STOPPED: Final = ErrorScreen(
     "The other devices know that this one has stopped. Its copy is still in this browser.",
     "Continue when you like. Until then, one device less may leave.",
+    title="This device has stopped",
+    button="Continue",
 )
 """The screen after the user stopped the member."""
 

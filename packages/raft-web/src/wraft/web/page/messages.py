@@ -1,19 +1,52 @@
-"""Talks to the user: short messages above the status line, and questions to confirm."""
+"""Talks to the user: messages above the status bar, banners, dialogs and questions to confirm."""
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+from functools import partial
+from typing import Final, Literal, NamedTuple
 
-if TYPE_CHECKING:
-    from wraft.web.elements import JsElement
-    from wraft.web.page.document import ShellDocument
+from wraft.web import html as h
 
 Kind = Literal["error", "note"]
 
 MAX_MESSAGES: Final = 3
 """Messages on the page at once; a new one replaces the oldest."""
+
+BRIEF: Final = 8.0
+"""Seconds for which good news is shown."""
+
+
+def button(
+    label: str, name: str, on_click: Callable[[], object], kind: str = "plain", **more: object
+) -> h.Element:
+    """Return a button. `name` is its `data-testid`, and `kind` its class."""
+    return h.button(label, type="button", class_=kind, data_testid=name, on_click=on_click, **more)
+
+
+def banner(name: str, text: h.Child, *buttons: h.Child, kind: str = "") -> h.Element:
+    """Return a line above the status bar, with a text and what the user can do about it."""
+    classes = ("banner asks", kind)
+    return h.div(text and h.span(text), buttons, class_=classes, data_testid=name, key=name)
+
+
+def line(name: str, text: str, kind: str, role: str) -> h.Element:
+    """Return a paragraph that screen readers announce. It is hidden while it has no text."""
+    return h.p(text, class_=kind, role=role, hidden=not text, data_testid=name)
+
+
+def choice(label: str, hint: str, **radio: object) -> h.Element:
+    """Return a radio button with a line that explains it."""
+    return h.label(h.input(type="radio", autocomplete="off", **radio), h.span(label, h.small(hint)))
+
+
+def dialog(name: str, content: h.Child, on_close: Callable[[], None], **more: object) -> h.Element:
+    """Return a modal dialog, open while it has content. Its heading has the id `raft-<name>`."""
+    label, is_open = f"raft-{name}", bool(content)
+    return h.dialog(
+        content, modal=is_open, on_close=on_close, class_=name, aria_labelledby=label, **more
+    )
 
 
 class Message(NamedTuple):
@@ -30,10 +63,13 @@ class Message(NamedTuple):
 
 
 class MessageBar:
-    """The messages on the page, oldest first. A text that is there already is only counted."""
+    """The messages on the page, oldest first. A text that is there already is only counted.
 
-    def __init__(self, document: ShellDocument) -> None:
-        self._document = document
+    :param draw: shows `view`
+    """
+
+    def __init__(self, draw: Callable[[], None]) -> None:
+        self._draw = draw
         self.messages: list[Message] = []
         self.on_show: Callable[[str], object] | None = None
         """Called with the text of each message, in a turn of the event loop of its own."""
@@ -50,6 +86,11 @@ class MessageBar:
         if self.on_show is not None:
             asyncio.get_running_loop().call_soon(self.on_show, text)
 
+    def show_briefly(self, text: str) -> None:
+        """Show a note that the user need not dismiss."""
+        self.show(text, "note")
+        asyncio.get_running_loop().call_later(BRIEF, self.dismiss, text)
+
     def dismiss(self, text: str) -> None:
         """Remove a message if it is still there."""
         rest = [message for message in self.messages if message.text != text]
@@ -62,23 +103,20 @@ class MessageBar:
         self.messages = []
         self._draw()
 
-    def _draw(self) -> None:
-        self._document.show_part("messages", shown=bool(self.messages))
-        lines = [self._line(message) for message in self.messages]
-        self._document.find("part", "messages").replaceChildren(*lines)
-
-    def _line(self, message: Message) -> JsElement:
-        make = self._document.make
-        button = make(
-            "button",
-            "plain",
-            "Dismiss",
-            type="button",
-            data_action="dismiss",
-            data_text=message.text,
+    def view(self) -> h.Element:
+        """Return the messages."""
+        lines = [
+            h.p(
+                h.span(one.line),
+                button("Dismiss", "dismiss", partial(self.dismiss, one.text)),
+                class_=one.kind,
+                key=one.text,
+            )
+            for one in self.messages
+        ]
+        return h.div(
+            lines, class_="messages", role="alert", hidden=not lines, data_testid="message"
         )
-        line: JsElement = make("p", message.kind, make("span", "", message.line), button)
-        return line
 
 
 class Question(NamedTuple):
@@ -91,46 +129,55 @@ class Question(NamedTuple):
 
 
 class ConfirmDialog:
-    """Shows one question at a time."""
+    """Shows one question at a time. A new one cancels the one before.
 
-    def __init__(self, document: ShellDocument) -> None:
-        self._document = document
-        self._on_confirm: Callable[[], None] | None = None
-        self._closed: asyncio.Event | None = None
+    :param draw: shows `view`
+    """
 
-    def ask(self, question: Question, on_confirm: Callable[[], None]) -> None:
-        """Show `question`. Call `on_confirm` once if the user confirms it."""
-        self._on_confirm = on_confirm
-        document = self._document
-        document.set_text("question-title", question.title, kind="field")
-        lines = [document.make("p", "", line) for line in question.lines]
-        document.find("testid", "question-text").replaceChildren(*lines)
-        document.set_text("confirm", question.confirm)
-        document.set_text("cancel", question.cancel)
-        self._element().showModal()
+    def __init__(self, draw: Callable[[], None]) -> None:
+        self._draw = draw
+        self._open: tuple[Question, Callable[[], object], Callable[[], object]] | None = None
+
+    def ask(
+        self,
+        question: Question,
+        on_confirm: Callable[[], object],
+        on_cancel: Callable[[], object] = lambda: None,
+    ) -> None:
+        """Show `question`, and call one of the functions when the user has answered."""
+        self._answer(confirmed=False)
+        self._open = question, on_confirm, on_cancel
+        self._draw()
 
     async def confirm(self, question: str, yes: str = "OK") -> bool:
         """Show `question`, and return whether the user chooses `yes`."""
-        if self._closed is None:
-            closed = self._closed = asyncio.Event()
-            self._document.listen(self._element(), "close", lambda _event: closed.set())
-        confirmed: list[bool] = []
-        self.ask(Question(question, (), yes, "Cancel"), lambda: confirmed.append(True))
-        # The event "close" comes late: it may be that of the question before.
-        while self._element().open:
-            self._closed.clear()
-            await self._closed.wait()
-        return bool(confirmed)
+        answer: asyncio.Queue[bool] = asyncio.Queue()
+        on_confirm, on_cancel = (partial(answer.put_nowait, one) for one in (True, False))
+        self.ask(Question(question, (), yes, "Cancel"), on_confirm, on_cancel)
+        return await answer.get()
 
-    def answer(self, *, confirmed: bool) -> None:
-        """Close the dialog after a click on one of its buttons. Escape only closes it."""
-        on_confirm, self._on_confirm = self._on_confirm, None
-        self._element().close()
-        if confirmed and on_confirm is not None:
-            on_confirm()
+    def _answer(self, *, confirmed: bool) -> None:
+        if self._open is not None:
+            (_, on_confirm, on_cancel), self._open = self._open, None
+            self._draw()  # first, because closing gives the focus back
+            (on_confirm if confirmed else on_cancel)()
 
-    def _element(self) -> Any:
-        return self._document.find("part", "question")
+    def view(self) -> h.Element:
+        """Return the dialog."""
+        cancel = partial(self._answer, confirmed=False)
+        if self._open is None:
+            return dialog("question", None, cancel)
+        title, lines, yes, no = self._open[0]
+        content = (
+            h.h2(title, id="raft-question", data_testid="question-title"),
+            h.div(map(h.p, lines), data_testid="question-text"),
+            h.p(
+                button(yes, "confirm", partial(self._answer, confirmed=True), "danger"),
+                button(no, "cancel", cancel, "", autofocus=True),
+                class_="buttons",
+            ),
+        )
+        return dialog("question", content, cancel)
 
 
 def error_text(error: BaseException) -> str:

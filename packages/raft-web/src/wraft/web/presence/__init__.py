@@ -1,4 +1,4 @@
 """Who is here now: the people's names and colours, and what each of them does.
 
-May import `page` and what stands below it, and `wraft.core`.
+May import `document` and what stands below it, and `wraft.core`.
 """

@@ -3,177 +3,163 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+import time
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from wraft.web.presence.people import People
-from wraft.web.presence.profile import (
+from wraft.web import html as h
+from wraft.web.page.messages import button, dialog
+from wraft.web.presence.people import (
     COLOURS,
     MAX_NAME,
+    People,
     Profile,
     clean_name,
     css_colour,
     initials,
+    load_profile,
+    save_profile,
 )
+from wraft.web.storage.cluster_store import MemberNames
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from wraft.web.app import Person
-    from wraft.web.elements import JsElement
-    from wraft.web.page.document import ShellDocument
+    from wraft.core import Node
+    from wraft.web.document import Document
+    from wraft.web.storage.cluster_store import ClusterStore
 
 MAX_SHOWN: Final = 4
 """How many of the others have initials of their own."""
 
 
 class PeopleBar:
-    """The elements in `data-field="presence"`.
+    """The people around one member: in the status bar, and the dialog for one's own name."""
 
-    :param on_profile: called with the new name and colour of this window's person
-    """
-
-    def __init__(
-        self, document: ShellDocument, people: People, on_profile: Callable[[Profile], None]
-    ) -> None:
-        self._document = document
-        self._people = people
-        make = document.make
-        self._dialog = ProfileDialog(document, on_profile)
-        self._own: Any = make("button", "person own", type="button", data_testid="own-person")
-        document.listen(self._own, "click", self._on_click)
-        self._others: Any = make("ul", "", aria_label="Also here", data_testid="others-here")
-        self._shown: object = None
-        document.find("field", "presence").replaceChildren(
-            self._others, self._own, self._dialog.element
+    def __init__(self, document: Document, node: Node[Any, Any], store: ClusterStore) -> None:
+        self.names = MemberNames(store)
+        self.people = People(
+            load_profile(store.area),
+            send=node.send_message,
+            call_later=asyncio.get_running_loop().call_later,
+            clock=time.time,
+            changed=self._on_change,
         )
-        self.draw()
+        self._document = document
+        self._area = store.area
+        self._shown: list[tuple[str, str]] = []
+        self._edited: Profile | None = None
+        """What the dialog began with, while it is open."""
+        self._closed = asyncio.Event()
+        node.observe_messages(self.people.on_message)
+        node.observe_status(self.people.on_status)
 
-    def draw(self) -> None:
-        """Show who is here now."""
-        profile, others = self._people.profile, self._people.others
-        shown = profile, [(person.name, person.colour) for person in others]
-        if shown == self._shown:
-            return
-        self._shown = shown
-        # Nobody knows the initials of a name that the page made up.
-        self._own.textContent = short = initials(profile.name) if profile.chosen else "You"
-        self._own.setAttribute("style", f"--colour: {css_colour(profile.colour)}")
-        self._own.setAttribute("title", f"{profile.name} (you)")
-        self._own.setAttribute("aria-label", f"{short}: you are {profile.name}. Change it")
-        self._others.replaceChildren(*self._make_others(others))
-        self._others.hidden = not others
+    def _on_change(self) -> None:
+        self.names.learn(self.people.others)
+        self._document.refresh_app()
+        # Activities change often, and the bar does not show them.
+        everybody = self.people.person(""), *self.people.others
+        if (shown := [(one.name, one.colour) for one in everybody]) != self._shown:
+            self._shown = shown
+            self._document.redraw()
 
-    def _make_others(self, others: Sequence[Person]) -> list[JsElement]:
-        make = self._document.make
+    def view(self) -> h.Element:
+        """Return who is here now."""
+        profile, others = self.people.profile, self.people.others
         # One that is left over needs no more space than "+1".
         count = len(others) if len(others) <= MAX_SHOWN + 1 else MAX_SHOWN
-        items = [
-            _item(self._document, initials(person.name), person.name, person.colour)
-            for person in others[:count]
-        ]
+        items = [_item(initials(one.name), one.name, _colour(one.colour)) for one in others[:count]]
         if rest := others[count:]:
-            names = ", ".join(person.name for person in rest)
-            items.append(_item(self._document, f"+{len(rest)}", names, ""))
-        return [make("li", "", item) for item in items]
+            items.append(_item(f"+{len(rest)}", ", ".join(one.name for one in rest)))
+        # Nobody knows the initials of a name that the page made up.
+        short = initials(profile.name) if profile.chosen else "You"
+        own = button(
+            short,
+            "own-person",
+            lambda: self._open(self.people.profile),
+            "person own",
+            style=_colour(css_colour(profile.colour)),
+            title=f"{profile.name} (you)",
+            aria_label=f"{short}: you are {profile.name}. Change it",
+        )
+        listed = h.ul(items, hidden=not items, aria_label="Also here", data_testid="others-here")
+        return h.div(listed, own, class_="presence")
+
+    def dialog(self) -> h.Element:
+        """Return the dialog."""
+        return dialog("profile", self._edited is not None and self._form(self._edited), self._close)
+
+    def _form(self, profile: Profile) -> h.Element:
+        swatches = [
+            h.label(
+                h.input(
+                    type="radio",
+                    name="colour",
+                    value=number,
+                    checked=number == profile.colour,
+                    aria_label=name,
+                ),
+                class_="person",
+                style=_colour(value),
+            )
+            for number, (name, value) in enumerate(COLOURS.items())
+        ]
+        others = [h.li(one.name, style=_colour(one.colour)) for one in self.people.others]
+        return h.form(
+            h.h2("Your name and colour", id="raft-profile"),
+            h.p("The others see them, and what you are working on.", class_="quiet"),
+            h.label("Name", for_="raft-name"),
+            h.input(
+                id="raft-name",
+                name="name",
+                value=profile.name,
+                maxlength=MAX_NAME,
+                autocomplete="off",
+                enterkeyhint="done",
+                data_testid="own-name",
+                on_mount=lambda field: field.select(),
+            ),
+            h.fieldset(h.legend("Colour"), swatches, class_="colours"),
+            h.div(
+                h.h3("Also here", id="raft-others"),
+                h.ul(others, class_="people", aria_labelledby="raft-others"),
+                hidden=not (others and profile.name),
+            ),
+            h.p(
+                h.button("Save", type="submit", class_="primary", data_testid="save-person"),
+                button("Cancel", "cancel-person", self._close, ""),
+                class_="buttons",
+            ),
+            on_submit=self._save,
+        )
 
     async def ask_name(self) -> None:
         """Show the dialog with an empty name, and wait until it is closed."""
-        closed = self._dialog.closed
-        if not self._dialog.element.open:
-            self._dialog.show(replace(self._people.profile, name=""), ())
-        await closed.wait()
+        if self._edited is None:
+            self._open(replace(self.people.profile, name=""))
+            self._document.draw("bar")
+        await self._closed.wait()
 
-    def _on_click(self, _event: object) -> None:
-        self._dialog.show(self._people.profile, self._people.others)
+    def _open(self, profile: Profile) -> None:
+        self._edited = profile
+        self._closed.clear()
+
+    def _close(self) -> None:
+        self._edited = None
+        self._closed.set()
+
+    def _save(self, name: str, colour: int) -> None:
+        self._close()
+        if name := clean_name(name):
+            profile = Profile(name, colour, chosen=True)
+            save_profile(self._area, profile)
+            self.people.set_profile(profile)
+            self._on_change()
 
 
-def _item(document: ShellDocument, short: str, names: str, colour: str) -> JsElement:
-    style = {"style": f"--colour: {colour}"} if colour else {}
-    element: JsElement = document.make(
-        "span", "person", short, title=names, role="img", aria_label=names, **style
-    )
-    return element
+def _item(short: str, names: str, style: str | None = None) -> h.Element:
+    person = h.span(short, class_="person", title=names, role="img", aria_label=names, style=style)
+    return h.li(person)
 
 
-class ProfileDialog:
-    """A modal dialog. The browser gives the focus back when it is closed.
-
-    :param on_save: called with what the person has chosen
-    """
-
-    def __init__(self, document: ShellDocument, on_save: Callable[[Profile], None]) -> None:
-        make = self._make = document.make
-        self._on_save = on_save
-        self._name: Any = make(
-            "input",
-            "",
-            id="raft-name",
-            maxlength=str(MAX_NAME),
-            autocomplete="off",
-            enterkeyhint="done",
-            data_testid="own-name",
-        )
-        self._colours: list[Any] = [
-            make("input", "", type="radio", name="raft-colour", aria_label=name) for name in COLOURS
-        ]
-        self._others: Any = make("ul", "people", aria_labelledby="raft-others")
-        self._others_part: Any = make(
-            "div", "", make("h3", "", "Also here", id="raft-others"), self._others
-        )
-        cancel: Any = make("button", "", "Cancel", type="button")
-        form: Any = make(
-            "form",
-            "",
-            make("h2", "", "Your name and colour", id="raft-profile"),
-            make("p", "quiet", "The others see them, and what you are working on."),
-            make("label", "", "Name", for_="raft-name"),
-            self._name,
-            self._make_choice(),
-            self._others_part,
-            make(
-                "p",
-                "buttons",
-                make("button", "primary", "Save", type="submit", data_testid="save-person"),
-                cancel,
-            ),
-            novalidate="",
-        )
-        self.element: Any = make("dialog", "profile", form, aria_labelledby="raft-profile")
-        self.closed = asyncio.Event()
-        document.listen(self.element, "close", lambda _event: self.closed.set())
-        document.listen(form, "submit", self._on_submit)
-        document.listen(cancel, "click", lambda _event: self.element.close())
-
-    def _make_choice(self) -> Any:
-        make = self._make
-        swatches = [
-            make("label", "person", colour, style=f"--colour: {value}")
-            for colour, value in zip(self._colours, COLOURS.values(), strict=True)
-        ]
-        return make("fieldset", "colours", make("legend", "", "Colour"), *swatches)
-
-    def show(self, profile: Profile, others: Sequence[Person]) -> None:
-        """Open the dialog."""
-        make = self._make
-        self._name.value = profile.name
-        for number, colour in enumerate(self._colours):
-            colour.checked = number == profile.colour
-        self._others.replaceChildren(
-            *(make("li", "", person.name, style=f"--colour: {person.colour}") for person in others)
-        )
-        self._others_part.hidden = not others
-        self.closed.clear()
-        self.element.showModal()
-        self._name.select()
-
-    def _on_submit(self, event: Any) -> None:
-        event.preventDefault()
-        event.stopPropagation()  # The shell handles the forms that are in its page from the start.
-        self.element.close()
-        chosen = [number for number, colour in enumerate(self._colours) if colour.checked]
-        name = clean_name(str(self._name.value))
-        if name and chosen:
-            self._on_save(Profile(name, chosen[0], chosen=True))
+def _colour(value: str) -> str:
+    return f"--colour: {value}"

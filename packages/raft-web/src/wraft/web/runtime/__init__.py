@@ -1,4 +1,4 @@
-"""What Python needs to run a member in a page: a fast event loop, and a transport that can freeze.
+"""A fast event loop for Python in a page.
 
 Imports no other folder of this package.
 """

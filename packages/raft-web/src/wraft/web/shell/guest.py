@@ -7,7 +7,6 @@ page's do not meet. Without a bar that tree is never put into the page.
 from __future__ import annotations
 
 import asyncio
-import html
 import sys
 from collections.abc import Callable
 from contextlib import AsyncExitStack
@@ -15,18 +14,7 @@ from functools import partial
 from importlib import resources
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from js import (
-    URL,
-    Array,
-    Blob,
-    CSSStyleSheet,
-    DOMParser,
-    Worker,
-    console,
-    document,
-    location,
-    window,
-)
+from js import Array, CSSStyleSheet, Worker, console, location, window
 from pyodide.code import run_js
 
 from wraft.core import Stopped
@@ -34,12 +22,12 @@ from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common.cluster_key import LINK_QUERY, new_key, parse_invitation
 from wraft.web.app import CannotJoin
-from wraft.web.elements import listen, make
+from wraft.web.document import Document, Region
+from wraft.web.elements import make
 from wraft.web.notices.errors import error_screen, moved_screen
-from wraft.web.page.document import Screen, ShellDocument
 from wraft.web.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
-from wraft.web.shell.tab import Ending, Tab, js_object, last_or_new
+from wraft.web.shell.tab import Ending, Tab, last_or_new
 from wraft.web.storage.cluster_store import ClusterStore, delete_cluster
 from wraft.web.view import App
 
@@ -65,13 +53,13 @@ class Guest:
         on_message: Callable[[str], object] | None,
         fast_loop: bool,
     ) -> None:
-        _prepare_loop(fast=fast_loop)
         self._make_state = make_state
         self._settings = settings
         self._has_bar = bar
-        self._document = _GuestDocument(settings.noun)
-        self._tab = Tab(settings, self._document)
-        self._messages = self._tab.services.messages
+        self._document = _GuestDocument(settings, window)
+        _prepare_loop(self._document, fast=fast_loop)
+        self._tab = Tab(self._document)
+        self._messages = self._document.messages
         self._messages.on_show = on_message or (None if bar else console.warn)
         self._room: FullRoom[Any]
         self._task: asyncio.Task[None]
@@ -117,11 +105,10 @@ class Guest:
                 raise
         self._poll()
         if self._has_bar:
-            self._document.attach()
+            await self._document.attach(bar=True)
 
     async def _run(self, run: Callable[..., Any], *, create: bool, take_over: bool) -> None:
         tab, noun = self._tab, self._settings.noun
-        self._document.on_action(tab.act)
         tab.listeners.add(window, "hashchange", self._on_hash_change)
         tab.listeners.add(window, "pageshow", self._on_page_show)
         tab.open(on_poll=self._poll)
@@ -153,7 +140,7 @@ class Guest:
 
     def _end(self, why: str) -> None:
         self.saving, self.problem = "", why
-        self._document.show_part("bar", shown=False)
+        self._document.clear("bar")
         if not self._closing:
             self._messages.show(why)
         self._notify()
@@ -179,7 +166,7 @@ class Guest:
 
     def _why_no_data(self) -> str:
         self._poll()
-        urls = introducer_urls(self._settings.introducer, self._tab.services.address)
+        urls = introducer_urls(self._settings.introducer, self._document.address)
         return f"{self.problem or 'The member has not started.'} (introducer: {', '.join(urls)})"
 
     # --- what the page calls --------------------------------------------------------------------
@@ -187,7 +174,7 @@ class Guest:
     @property
     def invitation(self) -> str:
         """See `wraft.web.JoinedRoom`."""
-        return own_link(self._tab.services.address, self.key, self._settings.link).url
+        return own_link(self._document.address, self.key, self._settings.link).url
 
     def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
         """See `wraft.web.JoinedRoom`."""
@@ -200,31 +187,32 @@ class Guest:
 
     async def render(self, view: Callable[[Any, Any], Any], into: str | JsElement) -> None:
         """See `wraft.web.JoinedRoom`."""
-        root = document.querySelector(into) if isinstance(into, str) else into
+        root = window.document.querySelector(into) if isinstance(into, str) else into
         if not root:
             raise LookupError(f"The page has no element {into!r}")
-        if "wraft_view" not in sys.modules:
-            script = _static("view.mjs").replace("./preact.mjs", _url(_static("preact.mjs")))
-            sys.modules["wraft_view"] = await run_js("url => import(url)")(_url(script))
+        await self._document.import_view()
         page: Any = App(self._make_state, view)()
         page.mount(self, root)
         self._observers.append(page.refresh)
 
     async def ask_name(self) -> bool:
         """See `wraft.web.Room`. Without the bar, only the dialogs are put into the page."""
-        self._document.attach(foot=self._has_bar)
+        await self._document.attach(bar=self._has_bar)
         return await self._room.ask_name()
 
     async def confirm(self, question: str, yes: str = "OK") -> bool:
         """See `wraft.web.Room`, and `ask_name`."""
-        self._document.attach(foot=self._has_bar)
+        await self._document.attach(bar=self._has_bar)
         return await self._room.confirm(question, yes)
 
     async def keep(self) -> None:
         """See `wraft.web.JoinedRoom`."""
-        if self._tab.runner is None:
+        display = self._tab.display
+        if display is None:
             raise Stopped(self.problem)
-        await self._tab.runner.keep()
+        if display.keeping is None:
+            raise ValueError("There are no keepers: name them in join(..., keepers=[...])")
+        await display.keeping.keep()
 
     # --- events ---------------------------------------------------------------------------------
 
@@ -240,8 +228,9 @@ class Guest:
 
     def _read_display(self) -> bool:
         """Take the sentences of the bar; return whether they have changed."""
-        before, runner = (self.saving, self.problem), self._tab.runner
-        self.saving, self.problem = (runner and runner.sentences()) or before
+        before = self.saving, self.problem
+        display = self._tab.display
+        self.saving, self.problem = display.sentences() if display else before
         return before != (self.saving, self.problem)
 
     def _poll(self) -> None:
@@ -285,38 +274,54 @@ class _GuestPage(NamedTuple):
     refresh: Callable[[], None]
 
 
-class _GuestDocument(ShellDocument):
-    """The shell's elements in a shadow tree. It has no screens: the page is its owner's."""
+class _GuestDocument(Document):
+    """The regions of the bar in a shadow tree. It has no screens: the page is its owner's.
 
-    def __init__(self, noun: str) -> None:
-        text = _static("page.html").replace("{{noun}}", html.escape(noun))
-        parsed = DOMParser.new().parseFromString(text, "text/html")
-        self._host = make("wraft-bar", "")
-        self._tree = self._host.attachShadow(js_object(mode="open"))
-        self._tree.append(parsed.getElementById("raft-shell"))
-        super().__init__(document, make, listen, tree=self._tree)
+    Nothing is drawn before `attach`.
+    """
 
-    def attach(self, *, foot: bool = True) -> None:
-        """Put the elements at the end of the page.
+    _host: Any = None
 
-        :param foot: False for the dialogs alone
+    async def attach(self, *, bar: bool) -> None:
+        """Put the regions at the end of the page.
+
+        :param bar: False for the dialogs alone
         """
-        if self._host.isConnected:
+        await self.import_view()
+        if self._host is not None:
             return
+        regions: tuple[Region, ...] = "messages", "old-version", "bar"
+        foot = make("div", "foot" if bar else "foot dialogs-only")
+        foot.append(*(make("div", "", data_region=one) for one in regions))
         sheet = CSSStyleSheet.new()
         sheet.replaceSync("".join(map(_static, ("shell.css", "member.css", "guest.css"))))
-        self._tree.adoptedStyleSheets = Array.of(sheet)
-        element = self._tree.querySelector(".foot")
-        element.hidden = not foot
-        run_js(_RESERVE_SPACE)(self._host, element)
-        document.body.append(self._host)
+        self._host = make("wraft-bar", "")
+        tree = self._host.attachShadow(self.js_object(mode="open"))
+        tree.adoptedStyleSheets = Array.of(sheet)
+        tree.append(make("div", "", foot, id="raft-shell"))
+        run_js(_RESERVE_SPACE)(self._host, foot)
+        window.document.body.append(self._host)
+        for region in regions:
+            self.draw(region)
 
     def detach(self) -> None:
-        """Take the elements out of the page."""
-        self._host.remove()
+        """Take the regions out of the page."""
+        if self._host is not None:
+            self._host.remove()
 
-    def show_screen(self, screen: Screen) -> None:
-        self.screen = screen
+    def _find(self, region: Region) -> Any:
+        return self._host and self._host.shadowRoot.querySelector(f'[data-region="{region}"]')
+
+    async def import_view(self) -> None:
+        """Load what shows views, as `boot.mjs` does for a site."""
+        if "wraft_view" not in sys.modules:
+            preact = self.script_url(_static("preact.mjs"))
+            url = self.script_url(_static("view.mjs").replace("./preact.mjs", preact))
+            sys.modules["wraft_view"] = await run_js("url => import(url)")(url)
+
+    def script_url(self, script: str) -> str:
+        """Return a URL from which the browser loads this script."""
+        return self.object_url(script, "text/javascript")
 
 
 def _invitation_in_address() -> tuple[str | None, str]:
@@ -331,12 +336,12 @@ def _invitation_in_address() -> tuple[str | None, str]:
     return fragment.key, "/" if fragment.key is None else fragment.route
 
 
-def _prepare_loop(*, fast: bool) -> None:
+def _prepare_loop(document: _GuestDocument, *, fast: bool) -> None:
     loop = asyncio.get_running_loop()
     if isinstance(loop, FastWebLoop):
         return
     if fast:
-        install().use_ticker(Worker.new(_url(_static("ticker.js"))), document)
+        install().use_ticker(Worker.new(document.script_url(_static("ticker.js"))), window.document)
     else:
         allow_late_timers(loop)
 
@@ -348,8 +353,3 @@ def _subscribe(callbacks: list[Any], callback: Any) -> Callable[[], None]:
 
 def _static(name: str) -> str:
     return (resources.files("wraft.web") / "static" / name).read_text(encoding="utf-8")
-
-
-def _url(script: str) -> str:
-    """Return a URL from which the browser loads this script."""
-    return str(URL.createObjectURL(Blob.new(Array.of(script), js_object(type="text/javascript"))))

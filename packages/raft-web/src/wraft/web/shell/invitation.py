@@ -5,25 +5,30 @@ It also tells how a process keeps the data when all windows are closed, and that
 
 from __future__ import annotations
 
+import asyncio
 import re
 import shlex
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from functools import partial
+from typing import TYPE_CHECKING, Final
+from urllib.parse import urlsplit
 
 from wraft.core import PROCESS, is_keeper
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper.platform import Platform, Unsupported
+from wraft.web import html as h
+from wraft.web.page.messages import button, dialog, error_text, line
 from wraft.web.page.urls import introducer_urls, other_links, own_link
 
 if TYPE_CHECKING:
     from wraft.core import Status
-    from wraft.web.elements import JsElement
-    from wraft.web.page.document import ShellDocument
+    from wraft.web.document import Document
     from wraft.web.page.settings import Settings
-    from wraft.web.page.urls import MemberLink
-    from wraft.web.services import Services
+    from wraft.web.shell.keeping import Keeping
+
+_COPIED_TIME: Final = 1.5  # seconds
 
 _CODE_DELAY: Final = 0.05
 """Seconds in which the browser draws the dialog. To load the library and make the code takes
@@ -40,95 +45,218 @@ _LOCAL_NAME: Final = re.compile(r"//[^/:]+\.localhost\b")
 
 
 class Invitation:
-    """The elements of the dialog, for the cluster with this key.
+    """The dialog, for the cluster with this key.
 
+    :param keeping: None if the site has no keepers
     :param platform: derives the link to view; without it the dialog offers none
     """
 
-    def __init__(self, services: Services, key: str, platform: Platform | None = None) -> None:
-        settings, address = services.settings, services.address
-        self._document = document = services.document
-        link = own_link(address, key, settings.link)
-        self._services = services
+    def __init__(
+        self, document: Document, key: str, keeping: Keeping | None, platform: Platform | None
+    ) -> None:
+        self._document = document
+        self._noun = document.settings.noun
         self._key = key
-        self._url = self._edit_url = link.url
-        self._view_url = ""
-        self._code_url = ""
-        """The link in the QR code."""
-        command = keep_command(settings, key, introducer_urls(settings.introducer, address))
-        others = other_links(address, settings.hosts, key)  # where this browser can open it again
-        document.show_part("share", shown=services.can_share)
-        document.show_part("always-there", shown=bool(command))
-        document.show_part("only-here", shown=_LOCAL.match(link.host) is not None)
-        document.show_part("keep-token", shown="--introducer-token-file" in command)
-        document.set_text("keep-command", command)
-        document.find("testid", "copy-command").dataset.text = command
-        document.show_part("other-links", shown=bool(others))
-        document.show_part("link-kinds", shown=False)
-        has_keepers = bool(settings.keepers) and settings.may_keep
-        document.set_text(
-            "view-needs-keeper",
-            f"A link to view needs a server that stores the {settings.noun}. "
-            + ("Choose “Always available” to get one." if has_keepers else "This site has none."),
-        )
-        self._show(link.url)
+        self._keeping = keeping
+        self._is_open = False
+        self._kind = "edit"
+        self._urls = {"edit": own_link(document.address, key, document.settings.link).url}
+        self._codes: dict[str, str] = {}
+        """The QR code of each kind of link that the dialog has shown."""
+        self._copied = ""
         if platform is not None:
-            services.spawn(self._offer_view_link(platform))
-        document.fill("other-links", others, lambda: [_item(document, one) for one in others])
-
-    def open(self) -> None:
-        """Open the dialog."""
-        if title := self._document.data_title:
-            short = title if len(title) <= _MAX_TITLE else f"{title[: _MAX_TITLE - 1].rstrip()}…"
-            self._document.set_text("invite-title", f"Invite to “{short}”", kind="field")
-        dialog: Any = self._document.find("part", "invite")
-        dialog.showModal()
-        dialog.scrollTop = 0  # What to know before sending the link is at the top.
-        self._services.call_later(_CODE_DELAY, self._draw_code)
+            document.spawn(self._offer_view_link(platform))
 
     async def _offer_view_link(self, platform: Platform) -> None:
         with suppress(Unsupported):  # An old browser still has the link to edit.
             view_key = await view_key_of(self._key, platform)
-            self._view_url = own_link(self._services.address, str(view_key)).url
-            self._document.show_part("link-kinds", shown=True)
+            self._urls["view"] = own_link(self._document.address, str(view_key)).url
+            self._document.redraw()
 
-    def choose(self, *, to_view: bool) -> None:
-        """Show the link to view, or the link to edit."""
-        self._show(self._view_url if to_view else self._edit_url)
-        self._draw_code()
-
-    def _show(self, url: str) -> None:
-        """With the link to view, the stylesheet hides all that has the cluster key."""
-        document, self._url = self._document, url
-        kind = "edit" if url == self._edit_url else "view"
-        document.find("part", "invite").dataset.link = kind
-        document.find("testid", f"link-to-{kind}").checked = True
-        document.find("testid", "invite-link").value = url
-        document.find("testid", "copy-link").dataset.text = url
-
-    def _draw_code(self) -> None:
-        import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
-
-        if self._code_url != self._url:
-            self._code_url = self._url
-            image = segno.make_qr(self._url, error="m").svg_data_uri(border=2, omitsize=True)
-            self._document.find("field", "code").setAttribute("src", image)
+    def open(self) -> None:
+        """Open the dialog."""
+        self._is_open = True
+        if self._keeping is not None:
+            self._keeping.on_invite()
+        asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
 
     def close(self) -> None:
         """Close the dialog."""
-        self._document.find("part", "invite").close()
+        self._is_open = False
 
-    def draw(self, status: Status, connection_problem: str) -> None:
-        """Say why nobody can join now, and which processes are here.
+    def view(self, status: Status, problem: str, new_link: Callable[[], None] | None) -> h.Element:
+        """Return the dialog.
 
-        Unless keepers store the data, the stylesheet hides the link to view: it would not work.
+        :param problem: why no other device can connect now, or ""
+        :param new_link: opens the dialog that makes a new link, if that is possible
         """
-        document, process = self._document, process_text(status, self._services.settings.noun)
-        document.find("part", "invite").dataset.kept = "yes" if status.keepers else "no"
-        # Keepers relay between devices that have no direct path.
-        document.show_text("invite-problem", "" if status.keepers else connection_problem)
-        document.show_text("process-here", process)
-        document.show_part("together", shown=not process)
+        content = self._is_open and self._content(status, problem, new_link)
+        return dialog("invite", content, self.close, closedby="any")
+
+    def _content(
+        self, status: Status, problem: str, new_link: Callable[[], None] | None
+    ) -> h.Child:
+        keeping, title = self._keeping, self._document.data_title
+        if len(title) > _MAX_TITLE:
+            title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
+        heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
+        is_ready = keeping is None or keeping.is_ready(status)
+        has_link = self._kind == "edit" or bool(status.keepers)  # Viewers read from the keepers.
+        can_share = is_ready and has_link and hasattr(self._document.window.navigator, "share")
+        ways = (
+            "view" in self._urls and self._kinds(),
+            self._explain(status),
+            # Keepers relay between devices that have no direct path.
+            h.div(self._link("" if status.keepers else problem), hidden=not has_link),
+            self._kind == "edit" and (self._process(status), self._other_windows()),
+        )
+        return (
+            h.h2(heading, id="raft-invite"),
+            keeping is not None and keeping.view(status),
+            h.div(ways, hidden=not is_ready),
+            h.p(
+                new_link and button("Make a new link…", "new-link", new_link, "text"),
+                can_share and button("Send…", "share", self._share, ""),
+                button("Done", "close-invite", self.close, ""),
+                class_="buttons",
+            ),
+        )
+
+    def _kinds(self) -> h.Element:
+        radio = partial(h.input, type="radio", name="link", on_change=self._choose)
+        labels = [
+            h.label(
+                radio(value=kind, checked=kind == self._kind, data_testid=f"link-to-{kind}"),
+                f" Link to {kind}",
+            )
+            for kind in self._urls
+        ]
+        return h.div(labels, class_="kinds", role="radiogroup", aria_label="What the link allows")
+
+    def _explain(self, status: Status) -> h.Child:
+        """Say what the link allows, and when it works."""
+        noun = self._noun
+        if self._kind == "view" and status.keepers:
+            return h.p(
+                f"Everybody who has this link can read the {noun}, with all its changes. They "
+                "cannot change anything."
+            )
+        if self._kind == "view":
+            how = (
+                "Choose “Always available” to get one." if self._keeping else "This site has none."
+            )
+            text = f"A link to view needs a server that stores the {noun}. {how}"
+            return h.p(text, class_="together", data_testid="view-needs-keeper")
+        allows = h.p(
+            f"Everybody who has this link can read and change the {noun}. Send it only to people "
+            "you trust."
+        )
+        together = h.p(
+            h.strong("You must be there together."),
+            " Keep this page open until the others have opened the link. Later, too, changes reach "
+            f"them only while most of you have the {noun} open.",
+            class_="together",
+            data_testid="together",
+        )
+        return allows, not (status.keepers or process_text(status, noun)) and together
+
+    def _link(self, problem: str) -> h.Child:
+        url, code = self._urls[self._kind], self._codes.get(self._kind)
+        is_local = _LOCAL.match(urlsplit(url).netloc) is not None
+        return (
+            is_local and h.p("Only this computer can open it, because the site runs here."),
+            line("invite-problem", problem, "problem", "status"),
+            h.div(
+                h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
+                self._copy_button("copy-link", url, "copy primary", autofocus=True),
+                class_="copied",
+            ),
+            h.img(src=code, class_="code", alt="The link as a QR code", data_testid="code"),
+        )
+
+    def _process(self, status: Status) -> h.Child:
+        """Say how a process keeps the data, unless keepers do."""
+        noun, settings, quiet = self._noun, self._document.settings, partial(h.p, class_="quiet")
+        introducers = introducer_urls(settings.introducer, self._document.address)
+        command = keep_command(settings, self._key, introducers)
+        if status.keepers or not command:
+            return None
+        ask = "Ask the owner of this site for a token, and save it in the file "
+        summary = f"Keep this {noun} reachable when everybody leaves"
+        return h.details(
+            h.summary(summary, data_testid="always-there"),
+            line("process-here", process_text(status, noun), "", "status"),
+            quiet(
+                f"Others get this {noun} only while a device with a copy is here. Run this on a "
+                "computer that stays on, such as a home server:"
+            ),
+            settings.token_url and quiet(ask, h.code("token"), " there."),
+            h.div(
+                h.code(command, tabindex=0, data_testid="keep-command"),
+                self._copy_button("copy-command", command, "copy"),
+                class_="copied",
+            ),
+            quiet(
+                "It needs ", h.code("wraft"), " and this app. Ask the owner of this site for both."
+            ),
+            quiet(
+                f"One such computer keeps the {noun} even if every browser deletes its copy. "
+                "Changes then need that computer, and no other device. With three, one of them may "
+                "fail."
+            ),
+        )
+
+    def _other_windows(self) -> h.Child:
+        links = [
+            h.li(h.a(link.host, href=link.url, target="_blank", data_testid="member-link"))
+            for link in other_links(
+                self._document.address, self._document.settings.hosts, self._key
+            )
+        ]
+        return bool(links) and h.details(
+            h.summary("More windows in this browser", data_testid="other-windows"),
+            h.p(
+                "To try it out alone, open these links in new windows. Each one acts as another "
+                "device.",
+                class_="quiet",
+            ),
+            h.ul(links, class_="rows"),
+        )
+
+    def _copy_button(self, name: str, text: str, kind: str, **more: object) -> h.Element:
+        label = "Copied" if text == self._copied else "Copy"
+        return button(label, name, partial(self._copy, text), kind, **more)
+
+    def _choose(self, kind: str) -> None:
+        self._kind = kind
+        self._make_code()
+
+    def _make_code(self) -> None:
+        import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
+
+        if self._kind not in self._codes:
+            code = segno.make_qr(self._urls[self._kind], error="m")
+            self._codes[self._kind] = code.svg_data_uri(border=2, omitsize=True)
+            self._document.redraw()
+
+    async def _copy(self, text: str) -> None:
+        try:
+            await self._document.window.navigator.clipboard.writeText(text)
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            message = f"The browser refused to copy: {error_text(error)}."
+            self._document.messages.show(message, "note")
+            return
+        self._copied = text
+        self._document.redraw()
+        await asyncio.sleep(_COPIED_TIME)
+        self._copied = ""
+
+    async def _share(self) -> None:
+        """Open the device's dialog that sends a link. Closing it is no error."""
+        document = self._document
+        link = document.js_object(title=document.title, url=self._urls[self._kind])
+        with suppress(Exception):  # JsException exists only inside Pyodide.
+            await document.window.navigator.share(link)
 
 
 def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> str:
@@ -167,10 +295,3 @@ def process_text(status: Status, noun: str) -> str:
     if len(found) == 1:
         return f"A computer that stays on is here and keeps this {noun}."
     return f"{len(found)} computers that stay on are here and keep this {noun}."
-
-
-def _item(document: ShellDocument, link: MemberLink) -> JsElement:
-    make = document.make
-    anchor = make("a", "", link.host, href=link.url, target="_blank", data_testid="member-link")
-    item: JsElement = make("li", "", anchor)
-    return item

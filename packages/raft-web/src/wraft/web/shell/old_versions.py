@@ -10,21 +10,30 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
+from wraft.core import StorageFull, Superseded
 from wraft.storage.localstorage import keys_under
-from wraft.web.page.messages import Question
+from wraft.web import html as h
+from wraft.web.page.messages import Question, button
+from wraft.web.shell.opening_screen import has_data
 from wraft.web.storage.cluster_store import OLD_VERSIONS, ClusterStore
 from wraft.web.storage.data_file import BadFile, decode_file, encode_file
 
 if TYPE_CHECKING:
-    from wraft.web.services import Services
+    from wraft.core import Node, Status
+    from wraft.web.app import FullRoom
+    from wraft.web.document import Document
 
 MAX_VERSIONS: Final = 5
 """With more, another device could fill the storage of the whole site."""
 
 MAX_LISTED: Final = 5
 """How many items a question names."""
+
+MissingItems = Callable[[Any, Any], Iterable[tuple[str, Any]]]
+"""See `wraft.web.app.Page`."""
 
 Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 
@@ -49,14 +58,52 @@ class _Version(NamedTuple):
 class OldVersions:
     """The banner that offers the oldest one: save it as a file, add its items, or delete it."""
 
-    def __init__(self, services: Services, store: ClusterStore) -> None:
-        self._services = services
+    def __init__(
+        self, document: Document, store: ClusterStore, make_state: Callable[[], Any]
+    ) -> None:
+        self._make_state = make_state
+        self._document = document
         self._store = store
         self._prefix = store.item_key(OLD_VERSIONS)
         self._unstored: _Version | None = None
         """The latest one that `keep` has refused."""
         self._waived = ""
         """The reason of that one, if the user has deleted it."""
+        self._add: Callable[[_Version], None] | None = None
+        """Exists once a member runs whose app can compare two versions."""
+
+    def watch(
+        self,
+        node: Node[Any, Any],
+        room: FullRoom[Any],
+        missing: MissingItems | None,
+        rejoin: Callable[[], None],
+    ) -> None:
+        """Keep the state of a running member when its journal can no longer give it back."""
+        was_unreadable = False
+
+        def on_status(status: Status) -> None:
+            nonlocal was_unreadable
+            # The journal of a clone never starts again. If its state is not kept, the user decides.
+            if status.problem == str(Superseded()) and self.keep(node.state, "cloned"):
+                rejoin()
+            # A snapshot that cannot be read has replaced the journal. Only memory has the state.
+            is_unreadable = status.state_problem is not None and not status.applied_index
+            if is_unreadable and not was_unreadable:
+                self.keep(node.state, "unreadable")
+            was_unreadable = is_unreadable
+
+        node.observe_status(on_status)
+        self._add = missing and partial(self._ask_to_add, room=room, missing=missing)
+        self.draw()
+
+    def keep_corrupt(self, state: Any) -> None:
+        """Keep a state before it is repaired.
+
+        :raises StorageFull: it does not fit, so the repair must wait
+        """
+        if not self.keep(state, "corrupt"):
+            raise StorageFull("this browser has no space for it")
 
     def _stored(self) -> list[_Version]:
         area = self._store.area
@@ -68,16 +115,16 @@ class OldVersions:
     def _versions(self) -> list[_Version]:
         return self._stored() + ([self._unstored] if self._unstored else [])
 
-    def keep(self, state: Any, empty: Any, reason: Reason) -> bool:
+    def keep(self, state: Any, reason: Reason) -> bool:
         """Store a state beside the earlier ones, and return whether it may be given up.
 
         If it does not fit, the banner offers it until the page is closed. Once the user has deleted
         it there, the next call for this reason returns True.
-
-        :param empty: a new state of the app, which needs no keeping
         """
         try:
-            text, nothing = (encode_file(self._store.app, one) for one in (state, empty))
+            text, nothing = (
+                encode_file(self._store.app, one) for one in (state, self._make_state())
+            )
         except Exception:  # noqa: BLE001  (the app's code)
             return False
         stored = self._stored()
@@ -95,53 +142,54 @@ class OldVersions:
 
     def draw(self) -> None:
         """Show the banner, or hide it if there is no old version."""
-        versions, document = self._versions(), self._services.document
-        document.show_part("old-version", shown=bool(versions))
-        if not versions:
-            return
+        self._document.show("old-version", self._view)
+
+    def _view(self) -> h.Child:
+        if not (versions := self._versions()):
+            return None
         first, more = versions[0], len(versions) - 1
         sentence = _SENTENCES[first.reason] if first.item else _NO_SPACE
         if more:
             sentence += f" It has {more} more: delete this one to see the next."
-        document.set_text("old-version-text", sentence.format(noun=self._services.settings.noun))
+        text = sentence.format(noun=self._document.settings.noun)
+        actions = h.span(
+            self._add
+            and button("Add what is missing…", "add-old-version", partial(self._add, first)),
+            button(
+                "Save as a file", "save-old-version", lambda: self._document.download(first.text)
+            ),
+            button("Delete it", "delete-old-version", lambda: self._ask_to_delete(first)),
+            class_="actions",
+        )
+        return h.section(
+            h.span(text, data_testid="old-version-text"),
+            actions,
+            class_="banner asks",
+            aria_label="Old version",
+            data_testid="old-version",
+        )
 
-    def act(self, action: str) -> bool:
-        """Handle a click. Returns whether it was on the button that saves or deletes."""
-        if action not in {"save-old-version", "delete-old-version"}:
-            return False
-        for version in self._versions()[:1]:
-            if action == "save-old-version":
-                self._services.document.download(version.text)
-            else:
-                self._ask_to_delete(version)
-        return True
-
-    def ask_to_add(
-        self,
-        empty: Any,
-        missing_in: Callable[[Any], Iterable[tuple[str, Any]]],
-        propose: Callable[[Any], object],
-    ) -> None:
-        """Name the items that only the old version has, and propose them if the user confirms it.
-
-        :param missing_in: returns the items of this state that the present one lacks
-        """
-        if not (versions := self._versions()):
+    def _ask_to_add(self, version: _Version, room: FullRoom[Any], missing: MissingItems) -> None:
+        """Name the items that only the old version has, and propose them if the user agrees."""
+        if not has_data(room.status):  # All items would seem to be missing.
+            self._document.messages.show("Wait until this device has joined again.", "note")
             return
         try:
-            old = decode_file(versions[0].text, self._store.app, empty)
+            old = decode_file(version.text, self._store.app, self._make_state())
         except BadFile as error:
-            self._services.messages.show(str(error))
+            self._document.messages.show(str(error))
             return
 
-        def add() -> None:
-            for _, command in [*missing_in(old)]:  # Again: somebody may have added them meanwhile.
-                if command is not None:
-                    propose(command)
+        def items() -> list[tuple[str, Any]]:
+            return [item for item in missing(room.optimistic_state, old) if item[1] is not None]
 
-        names = [f"“{text}”" for text, command in missing_in(old) if command is not None]
+        def add() -> None:
+            for _, command in items():  # Again: somebody may have added them meanwhile.
+                room.propose(command)
+
+        names = [f"“{text}”" for text, _ in items()]
         if not names:
-            self._services.messages.show("The old version has nothing more to add.", "note")
+            self._document.messages.show("The old version has nothing more to add.", "note")
             return
         more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
         lines = (
@@ -149,7 +197,7 @@ class OldVersions:
             "This includes what somebody has deleted since.",
         )
         question = Question("Add what is missing?", lines, "Add it", "Change nothing")
-        self._services.dialog.ask(question, add)
+        self._document.dialog.ask(question, add)
 
     def _ask_to_delete(self, version: _Version) -> None:
         def delete() -> None:
@@ -160,9 +208,9 @@ class OldVersions:
             self.draw()
 
         question = Question(
-            f"Delete the old version of this {self._services.settings.noun}?",
+            f"Delete the old version of this {self._document.settings.noun}?",
             ("What only that version has is lost for good, unless you have saved it as a file.",),
             confirm="Delete",
             cancel="Keep it",
         )
-        self._services.dialog.ask(question, delete)
+        self._document.dialog.ask(question, delete)

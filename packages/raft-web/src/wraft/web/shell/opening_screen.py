@@ -1,65 +1,25 @@
-"""The screen until this device has the data: which step it is at, and what fails.
+"""Until this device has the data: the screen that says what takes so long, and a borrowed state.
 
-It looks like the one while Python is loaded.
+The screen looks like the one while Python is loaded.
 """
 
 from __future__ import annotations
 
+import logging
 import time
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from wraft.core import is_keeper
+from wraft.core import RaftError, UnsupportedVersion, is_keeper
+from wraft.web import html as h
+from wraft.web.page.messages import button
 
 if TYPE_CHECKING:
-    from wraft.core import Status
-    from wraft.web.page.document import ShellDocument
+    from wraft.core import Admin, Status
+    from wraft.web.document import Document
 
 STUCK_AFTER: Final = 4.0
 """Seconds after which the screen says that nobody has the data, and offers to start without."""
-
-
-class OpeningScreen:
-    """The elements of the screen.
-
-    :param noun: what the app calls its data
-    """
-
-    def __init__(self, document: ShellDocument, noun: str) -> None:
-        self._document = document
-        self._noun = noun
-        self._waits_since: float | None = None
-        self.sentence = ""
-
-    def draw(self, status: Status, *, introducer: str, peers: Sequence[str], problem: str) -> None:
-        """Update the screen. The arguments are those of `describe_opening`."""
-        opening = describe_opening(
-            status,
-            noun=self._noun,
-            introducer=introducer,
-            peers=peers,
-            problem=problem,
-            is_stuck=self._is_stuck(searching=introducer == "joined" and not problem),
-        )
-        self.show(opening, is_problem=opening.sentence == problem)
-
-    def show(self, opening: Opening, *, is_problem: bool = False) -> None:
-        """Show this text. A problem of the connection comes with links to its causes."""
-        self.sentence = opening.sentence
-        self._document.set_text("opening", opening.sentence)
-        self._document.show_part("opening-problem", shown=is_problem)
-        self._document.show_part("leave-opening", shown=opening.may_last)
-        self._document.show_part("start-empty", shown=opening.offers_start)
-
-    def _is_stuck(self, *, searching: bool) -> bool:
-        """While this device cannot look for others, nobody knows whether one has the data."""
-        if not searching:
-            self._waits_since = None
-            return False
-        now = time.monotonic()
-        if self._waits_since is None:
-            self._waits_since = now
-        return now - self._waits_since >= STUCK_AFTER
 
 
 class Opening(NamedTuple):
@@ -68,6 +28,44 @@ class Opening(NamedTuple):
     sentence: str
     may_last: bool = False  # this is no step that ends soon
     offers_start: bool = False  # nobody has the data, so the user may start with none
+    is_problem: bool = False  # of the connection
+
+    def view(self, noun: str, start: Callable[[], None] = lambda: None) -> h.Child:
+        """Return the screen. Its button calls `start`."""
+        why = h.a("Why?", href="../check/", target="_blank")
+        offer = h.div(
+            h.p("Keep this page open, and ask the sender of the link to open it, too."),
+            h.details(
+                h.summary(f"Is the {noun} gone for good?", data_testid="gone-for-good"),
+                h.p(
+                    "You can start an empty one with this link. If somebody still has the old one, "
+                    "there are then two versions, and one of you must switch to the other.",
+                    class_="quiet",
+                ),
+                h.p(button(f"Start an empty {noun}", "start-here", start), class_="buttons"),
+            ),
+        )
+        return (
+            h.p(self.sentence, role="status", data_testid="opening"),
+            self.is_problem and h.p(why, class_="buttons"),
+            self.offers_start and offer,
+            self.may_last and h.p(h.a(f"Your {noun}s", href="#overview"), class_="buttons"),
+        )
+
+
+class Stopwatch:
+    """Measures for how long a condition has held."""
+
+    _since: float | None = None
+
+    def seconds(self, *, holds: bool) -> float:
+        """Return the seconds since the first of the latest calls at which it held."""
+        now = time.monotonic()
+        if not holds:
+            self._since = None
+        elif self._since is None:
+            self._since = now
+        return 0.0 if self._since is None else now - self._since
 
 
 def has_data(status: Status) -> bool:
@@ -99,12 +97,12 @@ def describe_opening(
     # The server has a copy, but no majority: somebody has begun to change where the data is stored.
     needs_device = not all(map(is_keeper, (*status.voters, *status.outgoing)))
     if is_stuck and needs_device and all(map(is_keeper, status.connected)):
-        return Opening(nobody_text(noun), may_last=True)
+        return Opening(_nobody_text(noun), may_last=True)
     if status.peers_in_cluster or (status.voters and status.connected):
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
     if problem and not status.connected:
-        return Opening(problem, may_last=True)
+        return Opening(problem, may_last=True, is_problem=True)
     if introducer != "joined":
         return Opening("Connecting…")
     if "connecting" in peers:
@@ -112,11 +110,10 @@ def describe_opening(
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
     waiting = f" {_waiting(len(peers))}" if peers else ""
-    return Opening(nobody_text(noun) + waiting, may_last=True, offers_start=True)
+    return Opening(_nobody_text(noun) + waiting, may_last=True, offers_start=True)
 
 
-def nobody_text(noun: str) -> str:
-    """Say why nothing is shown."""
+def _nobody_text(noun: str) -> str:
     return (
         f"Nobody who has this {noun} is here. It appears as soon as one of them opens it. If they "
         "have made a new link, ask for that."
@@ -125,3 +122,62 @@ def nobody_text(noun: str) -> str:
 
 def _waiting(others: int) -> str:
     return "One more device waits." if others == 1 else f"{others} more devices wait."
+
+
+# --- the state of another device ------------------------------------------------------------------
+
+
+_log = logging.getLogger("wraft.web")
+
+BORROW_AFTER: Final = 0.9
+"""Seconds for which a newcomer waits for a leader, which would send it the state anyway."""
+
+
+class BorrowedState:
+    """The newest state of a connected device, which a newcomer shows while no leader can add it.
+
+    It is neither stored nor replicated.
+
+    :param changed: called with each newer state
+    """
+
+    def __init__(
+        self,
+        document: Document,
+        admin: Admin,
+        make_state: Callable[[], Any],
+        changed: Callable[[Any], None],
+    ) -> None:
+        self._document = document
+        self._admin = admin
+        self._make_state = make_state
+        self._changed = changed
+        self._index = 0
+        self._asked: set[str] = set()
+        """Peers that have yet to answer, or whose state this page cannot read."""
+        self._without_leader = Stopwatch()
+
+    def poll(self, status: Status) -> None:
+        """Ask for a newer state. Call it once a second."""
+        self._asked.intersection_update(status.connected)
+        waits = bool(status.connected) and status.leader is None and status.problem is None
+        if self._without_leader.seconds(holds=waits) < BORROW_AFTER:
+            return
+        for peer in sorted({*status.connected} - {*self._asked, *status.other_clusters}):
+            if not is_keeper(peer):
+                self._asked.add(peer)
+                self._document.spawn(self._fetch(peer))
+
+    async def _fetch(self, peer: str) -> None:
+        state = self._make_state()
+        try:
+            index = await self._admin.fetch_state(peer, state, newer_than=self._index)
+        except UnsupportedVersion as error:
+            _log.info("The state of %s cannot be shown: %s", peer, error)
+            return
+        except RaftError:
+            index = 0  # The next poll asks again.
+        self._asked.discard(peer)
+        if index > self._index:
+            self._index = index
+            self._changed(state)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import StorageError, StorageInUse, prepare_bootstrap
@@ -17,7 +18,8 @@ from wraft.transport.common.cluster_key import (
     new_key,
     parse_invitation,
 )
-from wraft.web.page.messages import Question, error_text, size_text
+from wraft.web import html as h
+from wraft.web.page.messages import Question, button, choice, error_text, size_text
 from wraft.web.page.urls import find_view_key, format_fragment
 from wraft.web.storage.cluster_store import (
     ClusterStore,
@@ -29,14 +31,20 @@ from wraft.web.storage.cluster_store import (
 from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file
 
 if TYPE_CHECKING:
-    from wraft.web.elements import JsElement
-    from wraft.web.services import Services
+    from wraft.web.document import Document
 
 _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}
+_DURABILITIES: Final = {
+    Durability.DISK: ("When it is on the disk", "A browser crash loses nothing."),
+    Durability.BROWSER: (
+        "When the browser has it",
+        "Faster. If most devices crash at once, the last seconds can be lost.",
+    ),
+}
 
 
 class Overview:
-    """The elements of the overview.
+    """The screen, until the user enters a cluster.
 
     :param enter: enters the cluster with this key; true if the user starts it
     :param make_state: the app's
@@ -45,75 +53,131 @@ class Overview:
 
     def __init__(
         self,
-        services: Services,
+        document: Document,
         area: Area,
         browser: Browser,
         *,
-        enter: Callable[[str, bool], None],
+        enter: Callable[[str, bool], object],
         make_state: Callable[[], Any],
         date_text: Callable[[float], str],
     ) -> None:
-        self._services = services
-        self._document = services.document
+        self._document = document
         self._area = area
         self._browser = browser
         self._enter_cluster = enter
         self._make_state = make_state
-        self._entered = False
         self._date_text = date_text
-        self._select(services.settings.durability)
+        self._entered = False
+        self._stored: list[StoredCluster] = []
+        self._durability = document.settings.durability
+        self._invalid_links: list[str] = []
+        """What the user has tried to open. The last one stays in the field."""
 
     async def show(self) -> None:
         """Show the overview, unless the user enters a cluster while the stored ones are read."""
-        stored = await self._clusters()
-        if self._entered:
-            return
-        document = self._document
-        for part in ("stored", "clear"):
-            document.show_part(part, shown=bool(stored))
-        document.fill("stored", stored, lambda: [self._row(cluster) for cluster in stored])
-        document.show_screen("overview")
+        self._stored = await self._clusters()
+        if not self._entered:
+            self._document.show("overview", self._view)
+            self._document.show_screen("overview")
 
-    def act(self, action: str, target: JsElement) -> None:
-        """Handle a click or submit."""
-        match action:
-            case "start":
-                self._enter(self._new_key(), bootstrap=True)
-            case "choose-file":
-                self._document.find("field", "file").click()
-            case "open-file":
-                self._services.spawn(self._open_file(target))
-            case "join":
-                self._join()
-            case "continue":
-                self._enter(str(target.dataset.key), bootstrap=False)
-            case "clear":
-                self._services.spawn(self._ask_to_clear())
-            case "delete":
-                self._services.spawn(self._ask_to_clear(str(target.dataset.cluster)))
+    def _view(self) -> h.Child:
+        noun, rows = self._document.settings.noun, [self._row(one) for one in self._stored]
+        clear = button(f"Delete all {noun}s from this browser", "clear-storage", self._ask_to_clear)
+        return (
+            h.div(h.ul(rows, class_="rows", data_field="stored"), class_="card", hidden=not rows),
+            self._new_card(noun),
+            self._join_card(),
+            h.p(clear, class_="buttons", hidden=not rows),
+        )
+
+    def _row(self, cluster: StoredCluster) -> h.Element:
+        size, title, bookmark = size_text(cluster.size), self._title(cluster), cluster.bookmark
+        ask = partial(self._ask_to_clear, cluster.name)
+        delete = button("✕", "delete", ask, "", aria_label=f"Delete {title}")
+        if bookmark is None:
+            text = h.span("Never opened here", h.small(f"{size}. Its link opens it"))
+            return h.li(text, delete, key=cluster.name)
+        when = "old link" if bookmark.moved_to else f"last opened {self._date_text(bookmark.used)}"
+        note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
+        enter = partial(self._enter, bookmark.key, bootstrap=False)
+        open_ = button("Open", "continue", enter, "", aria_label=f"Open {title}, {when}")
+        actions = h.span(open_, delete, class_="actions")
+        return h.li(h.span(h.b(title), h.small(note)), actions, key=cluster.name)
+
+    def _new_card(self, noun: str) -> h.Element:
+        choose_file = h.with_event(lambda event: event.target.nextElementSibling.click())
+        choices = [
+            choice(
+                *texts,
+                name="durability",
+                value=one,
+                checked=one is self._durability,
+                on_change=self._select,
+                data_testid=f"durability-{one}",
+            )
+            for one, texts in _DURABILITIES.items()
+        ]
+        return h.div(
+            h.p(
+                button(f"New {noun}", "start", self._start, "primary"),
+                h.button("Open a saved file", on_click=choose_file, data_testid="open-file"),
+                h.input(type="file", hidden=True, on_change=h.with_event(self._on_file)),
+                class_="buttons",
+            ),
+            h.details(
+                h.summary("Options", data_testid="options"),
+                h.fieldset(h.legend("When is a change saved?"), choices, class_="choice"),
+            ),
+            class_="card",
+        )
+
+    def _join_card(self) -> h.Element:
+        field = h.input(
+            id="raft-join",
+            name="link",
+            value=self._invalid_links[-1] if self._invalid_links else "",
+            aria_invalid=bool(self._invalid_links),
+            autofocus=len(self._invalid_links),
+            placeholder="Paste it here",
+            autocomplete="off",
+            autocapitalize="off",
+            spellcheck=False,
+            data_testid="join-input",
+        )
+        return h.form(
+            h.p(h.label("Somebody sent you a link?", for_="raft-join")),
+            h.div(field, h.button("Open", type="submit", data_testid="join"), class_="copied"),
+            class_="card",
+            on_submit=self._join,
+        )
+
+    def _select(self, durability: str) -> None:
+        self._durability = Durability(durability)
+
+    def _start(self) -> None:
+        self._enter(new_key(self._durability), bootstrap=True)
 
     def _enter(self, key: str, *, bootstrap: bool) -> None:
-        self._entered = True
-        self._enter_cluster(key, bootstrap)
+        if not self._entered:  # It may be a double click.
+            self._entered = True
+            self._enter_cluster(key, bootstrap)
 
-    def _new_key(self) -> str:
-        selected = (one for one in Durability if self._document.find("testid", _radio(one)).checked)
-        return new_key(next(selected))
+    def _on_file(self, event: Any) -> None:
+        file = event.target.files.item(0)
+        event.target.value = ""  # or choosing the same file again would be no change
+        if file:
+            self._document.spawn(self._open_file(file))
 
-    async def _open_file(self, field: Any) -> None:
+    async def _open_file(self, file: Any) -> None:
         """Start a cluster with the data in the chosen file."""
-        file = field.files.item(0)
-        field.value = ""  # or choosing the same file again would be no change
-        if not file:
-            return
-        app, messages = self._services.settings.name, self._services.messages
+        app, messages = self._document.settings.name, self._document.messages
         messages.clear()  # messages about earlier attempts
         try:
             state = decode_file(await _read(file), app, self._make_state())
         except BadFile as error:
             messages.show(f"{error} Nothing was changed.")
             return
-        store = ClusterStore(self._area, self._browser, app, self._new_key())
+        store = ClusterStore(self._area, self._browser, app, new_key(self._durability))
         member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
         try:
             await prepare_bootstrap(store.open(member), member, state)
@@ -126,27 +190,25 @@ class Overview:
             return
         self._enter(store.key, bootstrap=True)
 
-    def _join(self) -> None:
-        field, messages = self._document.find("testid", "join-input"), self._services.messages
-        if view_key := find_view_key(str(field.value)):
-            self._document.follow(format_fragment(str(view_key), "/"))
+    def _join(self, link: str) -> None:
+        if view_key := find_view_key(link):
+            self._document.window.location.hash = format_fragment(str(view_key), "/")
             return
         try:
-            key = parse_invitation(str(field.value))
+            key = parse_invitation(link)
         except InvalidInvitationError:
-            field.setAttribute("aria-invalid", "true")
-            field.focus()
+            self._invalid_links.append(link)
+            messages, noun = self._document.messages, self._document.settings.noun
             messages.clear()  # messages about earlier attempts
-            noun = self._services.settings.noun
             messages.show(f"This is not the link of a {noun}. Copy the whole link and try again.")
-            return
-        field.removeAttribute("aria-invalid")
-        self._enter(key, bootstrap=False)
+        else:
+            self._invalid_links.clear()
+            self._enter(key, bootstrap=False)
 
     async def _ask_to_clear(self, name: str | None = None) -> None:
         """Clear all stored clusters, or this one, if the user confirms it."""
         stored = await self._clusters(name)
-        noun = self._services.settings.noun
+        noun = self._document.settings.noun
         number = f"1 {noun}" if len(stored) == 1 else f"{len(stored)} {noun}s"
         if name is not None and stored:
             number = f"“{self._title(stored[0])}”"
@@ -160,22 +222,22 @@ class Overview:
             confirm="Delete",
             cancel="Keep everything",
         )
-        self._services.dialog.ask(question, lambda: self._services.spawn(self._clear(name)))
+        self._document.dialog.ask(question, lambda: self._document.spawn(self._clear(name)))
 
     async def _clear(self, name: str | None) -> None:
-        app, messages = self._services.settings.name, self._services.messages
+        app, messages = self._document.settings.name, self._document.messages
         for stored in await self._clusters(name):
             try:
                 lock = await lock_member(app, stored.name, stored.name)
             except StorageInUse:
                 messages.show(
-                    f"One {self._services.settings.noun} was not deleted, because it is open in "
+                    f"One {self._document.settings.noun} was not deleted, because it is open in "
                     "another tab. Close that tab, then delete again."
                 )
                 continue
             try:
                 await delete_cluster(self._area, self._browser, app, stored.name)
-                delete_waiting_changes(self._services.tab_area, app, stored.name)
+                delete_waiting_changes(self._document.window.sessionStorage, app, stored.name)
             except StorageError as error:
                 messages.show(f"{error_text(error)}.")
             lock.release()
@@ -183,49 +245,12 @@ class Overview:
 
     async def _clusters(self, name: str | None = None) -> list[StoredCluster]:
         """Return all stored clusters, or only this one."""
-        found = await stored_clusters(self._area, self._browser, self._services.settings.name)
+        found = await stored_clusters(self._area, self._browser, self._document.settings.name)
         return [one for one in found if name in (None, one.name)]
 
     def _title(self, cluster: StoredCluster) -> str:
         title = cluster.bookmark.title if cluster.bookmark else ""
-        return title or self._services.settings.title
-
-    def _select(self, durability: Durability) -> None:
-        self._document.find("testid", _radio(durability)).checked = True
-
-    def _row(self, cluster: StoredCluster) -> JsElement:
-        make, size, title = self._document.make, size_text(cluster.size), self._title(cluster)
-        row: JsElement
-        delete = make(
-            "button",
-            "",
-            "✕",
-            type="button",
-            data_action="delete",
-            data_testid="delete",
-            data_cluster=cluster.name,
-            aria_label=f"Delete {title}",
-        )
-        if cluster.bookmark is None:
-            note = make("small", "", f"{size}. Its link opens it")
-            row = make("li", "", make("span", "", "Never opened here", note), delete)
-            return row
-        bookmark = cluster.bookmark
-        when = "old link" if bookmark.moved_to else f"last opened {self._date_text(bookmark.used)}"
-        button = make(
-            "button",
-            "",
-            "Open",
-            type="button",
-            data_action="continue",
-            data_testid="continue",
-            data_key=bookmark.key,
-            aria_label=f"Open {title}, {when}",
-        )
-        note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
-        text = make("span", "", make("b", "", title), make("small", "", note))
-        row = make("li", "", text, make("span", "actions", button, delete))
-        return row
+        return title or self._document.settings.title
 
 
 async def _read(file: Any) -> str:
@@ -236,7 +261,3 @@ async def _read(file: Any) -> str:
         return str(await file.text())
     except Exception as error:  # JsException exists only inside Pyodide
         raise BadFile(f"This browser cannot read this file ({error_text(error)}).") from error
-
-
-def _radio(durability: Durability) -> str:
-    return f"durability-{durability}"

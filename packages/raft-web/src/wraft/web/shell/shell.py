@@ -8,69 +8,62 @@ from collections.abc import Callable
 from typing import Any
 
 import msgspec
-from js import Date, document, history, location, window
+from js import Date, history, location, window
+from pyodide.ffi import create_proxy
 
-from wraft.core import StorageInUse
-from wraft.storage.indexeddb import Browser, this_browser
-from wraft.storage.localstorage import Area, local_area
+from wraft.core import InvalidConfig, StorageInUse
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.localstorage import local_area
 from wraft.transport.common.cluster_key import LINK_QUERY
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.app import Page
-from wraft.web.elements import JsElement, listen, make
+from wraft.web.document import Document
+from wraft.web.elements import listen
 from wraft.web.notices.errors import STOPPED, ErrorScreen, error_screen, moved_screen
-from wraft.web.page.document import ShellDocument
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import OVERVIEW, format_fragment, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import install
 from wraft.web.shell.overview import Overview
-from wraft.web.shell.tab import Ending, Tab, js_object, last_or_new
+from wraft.web.shell.tab import Ending, Tab, last_or_new
 
 
-def start(settings: str, ticker: Any) -> None:
+def start(settings: str, ticker: Any, screens: Any) -> None:
     """Start the shell. `boot.mjs` calls this.
 
     :param settings: the JSON of the page and of the site together
     :param ticker: the worker that runs `ticker.js`
+    :param screens: see `Document`
     """
     logging.basicConfig(level=logging.WARNING, format="%(name)s: %(message)s")
     loop = install()
-    shell_document = ShellDocument(document, make, listen)
     try:
         known = JsonDecoder(Settings).decode(settings)
     except msgspec.DecodeError as error:
-        sentence = f"This site has a wrong setting: {error}."
-        shell_document.show_error(sentence, "The owner of the site can correct its site.json.")
+        screens.showError(*error_screen(InvalidConfig(str(error)), ""))
         return
-    loop.use_ticker(ticker, document)
-    Shell(known, shell_document).begin()
+    loop.use_ticker(ticker, window.document)
+    Shell(Document(known, window, screens)).begin()
 
 
 class Shell:
-    """Decides which screen is shown, and passes the page's events on."""
+    """Decides which screen is shown, and follows the page's address."""
 
-    def __init__(self, settings: Settings, shell_document: ShellDocument) -> None:
-        self._settings = settings
-        self._document = shell_document
-        self._tab = Tab(settings, shell_document)
-        self._services = self._tab.services
-        self._messages = self._services.messages
-        self._area: Area
-        self._browser: Browser
-        self._overview: Overview | None = None
-        self._entering = False
+    def __init__(self, document: Document) -> None:
+        self._settings = document.settings
+        self._document = document
+        self._messages = document.messages
+        self._tab = Tab(document)
 
     def begin(self) -> None:
         """Listen to the page's events, then show what the URL asks for."""
-        self._document.on_action(self._act)
         listen(window, "hashchange", self._on_hash_change)
         listen(window, "pageshow", self._on_page_show)
+        self._document.draw("messages")
         self._tab.open()
-        self._services.spawn(self._begin())
+        self._document.spawn(self._begin())
 
     async def _begin(self) -> None:
         text = repair_link(str(location.search), str(location.hash))
-        if not parse_fragment(text or "").view_key:  # A viewer needs no storage.
-            self._area, self._browser = local_area(), this_browser()
         if text is None:
             self._messages.show(
                 "This link is not complete: its end was cut off. Copy the whole link and paste it "
@@ -99,18 +92,20 @@ class Shell:
 
     async def _show_overview(self) -> None:
         """Show what this browser stores."""
-        self._overview = Overview(
-            self._services,
-            self._area,
-            self._browser,
-            enter=lambda key, bootstrap: self._services.spawn(
-                self._enter(key, bootstrap=bootstrap)
-            ),
+        await Overview(
+            self._document,
+            local_area(),
+            this_browser(),
+            enter=lambda key, new: self._document.spawn(self._enter(key, bootstrap=new)),
             make_state=lambda: _load(self._settings.entry).make_state(),
-            date_text=_date_text,
-        )
-        self._entering = False
-        await self._overview.show()
+            date_text=self._date_text,
+        ).show()
+
+    def _date_text(self, seconds: float) -> str:
+        date = Date.new(seconds * 1000)
+        today = date.toDateString() == Date.new().toDateString()
+        style = {"timeStyle": "short"} if today else {"dateStyle": "medium"}
+        return str(date.toLocaleString([], self._document.js_object(**style)))
 
     # --- clusters -------------------------------------------------------------------------------
 
@@ -121,9 +116,6 @@ class Shell:
 
         :param done: called when its member runs
         """
-        if self._entering:  # a double click
-            return
-        self._entering = True
         self._messages.clear()
         route = parse_fragment(str(location.hash)).route
 
@@ -157,17 +149,17 @@ class Shell:
             location.reload()
         elif parse_fragment(str(location.hash)).overview:
             self._tab.other_tabs.close()
-            self._messages.clear()
             self._document.remove_app()
             await self._show_overview()
         elif ending is Ending.MOVED:
             self._offer_to_take_over(moved_screen(self._settings.noun))
         else:
-            self._document.show_error(*STOPPED, title="This device has stopped", button="Continue")
+            self._document.show_error(STOPPED)
 
     def _offer_to_take_over(self, screen: ErrorScreen) -> None:
-        self._document.show_error(*screen, title="Open in another tab", button="Use it here")
-        self._document.find("testid", "try-again").dataset.action = "take-over"
+        screen = screen._replace(title="Open in another tab", button="Use it here")
+        on_click = create_proxy(lambda: self._document.spawn(self._take_over()))
+        self._document.show_error(screen, on_click)
 
     async def _take_over(self) -> None:
         if await self._tab.other_tabs.take_over():
@@ -184,19 +176,19 @@ class Shell:
         if viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
             history.replaceState(None, "", format_fragment(str(viewing.key), fragment.route))
             viewing.set_route(fragment.route)
-        elif runner is None or fragment.view_key or fragment.key not in {None, runner.key}:
+        elif runner is None or fragment.view_key or fragment.key not in {None, runner.store.key}:
             location.reload()
         elif fragment.key is not None:
             runner.set_route(fragment.route)
         elif fragment.overview:
             runner.stop()  # then `_run` shows the overview, without another start of Python
         elif fragment.invalid:
-            history.replaceState(None, "", format_fragment(runner.key, runner.route))
+            history.replaceState(None, "", format_fragment(runner.store.key, runner.route))
             self._messages.show("This app has no page with the address that you typed.", "note")
         elif text or str(location.href).endswith("#"):
             # The user or an app's link gave a route without the key. Replace this entry of the
             # history, so that neither "back" nor a reload leaves the cluster.
-            history.replaceState(None, "", format_fragment(runner.key, fragment.route))
+            history.replaceState(None, "", format_fragment(runner.store.key, fragment.route))
             runner.set_route(fragment.route)
         else:
             location.reload()
@@ -205,23 +197,10 @@ class Shell:
         if event.persisted:  # from the browser's cache: its member had left the cluster
             location.reload()
 
-    def _act(self, action: str, target: JsElement) -> None:
-        if action == "take-over":
-            self._services.spawn(self._take_over())
-        elif not self._tab.act(action, target) and self._overview:
-            self._overview.act(action, target)
-
 
 def _with_query(fragment: str) -> str:
     """Return the address to show. People also send that, in place of the invitation."""
     return (str(location.search) or LINK_QUERY) + fragment
-
-
-def _date_text(seconds: float) -> str:
-    date = Date.new(seconds * 1000)
-    today = date.toDateString() == Date.new().toDateString()
-    style = js_object(timeStyle="short") if today else js_object(dateStyle="medium")
-    return str(date.toLocaleString([], style))
 
 
 def _load(entry: str) -> Page:

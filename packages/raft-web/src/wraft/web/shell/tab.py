@@ -6,14 +6,14 @@ Here is what a member needs from the browser, whoever owns the page and its addr
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from enum import Enum, auto
 from functools import partial
 from typing import Any, Final
 
-from js import BroadcastChannel, Object, document, location, navigator, window
-from pyodide.ffi import JsException, create_proxy, to_js
+from js import BroadcastChannel, window
+from pyodide.ffi import create_proxy
 
 from wraft.core import StorageInUse
 from wraft.storage.indexeddb import this_browser
@@ -24,17 +24,13 @@ from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatfo
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
-from wraft.web.elements import JsElement
-from wraft.web.page.document import ShellDocument
-from wraft.web.page.messages import error_text
+from wraft.web.document import Document
 from wraft.web.page.settings import Settings
-from wraft.web.page.urls import PageAddress, introducer_urls
-from wraft.web.services import Services
+from wraft.web.page.urls import introducer_urls
+from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.member_runner import MemberRunner
-from wraft.web.shell.old_versions import OldVersions
 from wraft.web.shell.viewing import Viewing
 from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
-from wraft.web.storage.storage_manager import StorageManager
 
 POLL_INTERVAL: Final = 1.0  # seconds
 HIDDEN_POLL_INTERVAL: Final = 5.0
@@ -75,35 +71,21 @@ class Listeners:
 class Tab:
     """Runs one member at a time, between `open` and `close`."""
 
-    def __init__(self, settings: Settings, shell_document: ShellDocument) -> None:
-        self.services = Services(
-            settings,
-            shell_document,
-            PageAddress(
-                str(location.protocol),
-                str(location.hostname),
-                str(location.port),
-                str(location.pathname),
-            ),
-            StorageManager(
-                getattr(navigator, "storage", None), getattr(navigator, "permissions", None)
-            ),
-            js_object(name="persistent-storage"),
-            tab_area=window.sessionStorage,
-            can_share=hasattr(navigator, "share"),
-        )
+    def __init__(self, document: Document) -> None:
         self.runner: MemberRunner | None = None
         self.viewing: Viewing | None = None
         self.listeners = Listeners()
         self.other_tabs: OtherTabs
         """Those with the cluster that was given to `run` last."""
-        self._document = shell_document
-        self._messages = self.services.messages
+        self._document = document
         self._has_moved = False
-        self._old_versions: OldVersions | None = None
-        """Those of the last runner: the user can save them also if it has failed."""
         self._on_poll: Callable[[], None]
         self._next_poll: asyncio.TimerHandle
+
+    @property
+    def display(self) -> MemberDisplay | None:
+        """That of the member, while one runs."""
+        return None if self.runner is None else self.runner.display
 
     def open(self, *, on_poll: Callable[[], None] = lambda: None) -> None:
         """Listen to the page's events.
@@ -115,7 +97,7 @@ class Tab:
         # The second one then does the work; to do it twice is harmless.
         for _ in range(2):
             self.listeners.add(window, "pagehide", self._on_page_hide)
-        self.listeners.add(document, "visibilitychange", self._on_visibility_change)
+        self.listeners.add(window.document, "visibilitychange", self._on_visibility_change)
         self._poll()
 
     def close(self) -> None:
@@ -140,7 +122,7 @@ class Tab:
         :param take_over: if another tab runs the member, ask it to stop
         :raises StorageInUse: another tab runs the member
         """
-        settings = self.services.settings
+        settings = self._document.settings
         store = ClusterStore(local_area(), this_browser(), settings.name, key)
         self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab)
         # Lock the cluster before looking for a journal: two tabs that open at once would both find
@@ -148,15 +130,16 @@ class Tab:
         taken = await self.other_tabs.take_over() if take_over else None
         lock = taken or await self.other_tabs.lock()
         try:
-            token = partial(_fetch_token, settings.token_url) if settings.token_url else None
+            token = self._token()
             self.runner = MemberRunner(
-                *(self.services, page, store, route),
-                window=window,
+                self._document,
+                page,
+                store,
+                route,
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
                 platform=BrowserPlatform(),
             )
-            self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):
                 return Ending.RESTART
             return Ending.MOVED if self._has_moved else Ending.STOPPED
@@ -166,15 +149,14 @@ class Tab:
 
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a link to view until the page is closed."""
-        services, settings = self.services, self.services.settings
-        keepers = introducer_urls(settings.keepers if settings.may_keep else (), services.address)
-        token = partial(_fetch_token, settings.token_url) if settings.token_url else None
-        self.viewing = Viewing(services, page, key, route)
-        await self.viewing.run(keepers, BrowserPlatform(), token)
+        settings, address = self._document.settings, self._document.address
+        keepers = introducer_urls(settings.keepers if settings.may_keep else (), address)
+        self.viewing = Viewing(self._document, page, key, route)
+        await self.viewing.run(keepers, BrowserPlatform(), self._token())
 
     def newest_key(self, key: str) -> str:
         """Return this key, or that of the new link to which this device has moved from it."""
-        name = self.services.settings.name
+        name = self._document.settings.name
         return ClusterStore(local_area(), this_browser(), name, key).newest_key()
 
     def _leave_to_other_tab(self) -> None:
@@ -183,11 +165,12 @@ class Tab:
             self.runner.stop()
 
     def _poll(self) -> None:
-        if self.runner is not None:
-            self.runner.poll()
+        if self.display is not None:
+            self.display.poll()
             self._on_poll()
         if self.viewing is not None:
             self.viewing.poll()
+        self._document.flush()
         interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
         self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)
 
@@ -200,57 +183,16 @@ class Tab:
         if self.runner is not None:
             self.runner.on_page_close()
 
-    def act(self, action: str, target: JsElement) -> bool:
-        """Handle a click on the bar, a message or a dialog. False: it is not for the tab."""
-        spawn, data = self.services.spawn, target.dataset
-        match action:
-            case "confirmed" | "cancelled":
-                self.services.dialog.answer(confirmed=action == "confirmed")
-            case "copy":
-                spawn(self._copy(str(data.text), target))
-            case "share":
-                spawn(self._share(str(self._document.find("testid", "invite-link").value)))
-            case "panel":
-                self._document.expand("panel", expanded=not self._document.is_shown("panel"))
-                if self.runner is not None:
-                    self.runner.on_panel_opened()
-            case "dismiss":
-                self._messages.dismiss(str(data.text))
-            case _ if self.runner is not None:
-                self.runner.act(action, target)
-            case _:
-                return self._old_versions is not None and self._old_versions.act(action)
-        return True
+    def _token(self) -> Callable[[], Awaitable[str]] | None:
+        """Return what gets a token for the introducers, if they need one."""
+        document, url = self._document, self._document.settings.token_url
 
-    async def _share(self, url: str) -> None:
-        """Open the device's dialog that sends a link. Closing it is no error."""
-        with suppress(JsException):
-            await navigator.share(js_object(title=self._document.title, url=url))
+        async def fetch() -> str:
+            options = document.js_object(cache="no-store", credentials="include")
+            response = await window.fetch(url, options)
+            return str(await response.text()).strip() if response.ok else ""
 
-    async def _copy(self, text: str, button: JsElement) -> None:
-        label = button.textContent
-        button.disabled = True  # a second click would take "Copied" for the label
-        try:
-            await navigator.clipboard.writeText(text)
-        except JsException as error:
-            button.disabled = False
-            self._messages.show(f"The browser refused to copy: {error_text(error)}.", "note")
-            return
-        button.textContent = "Copied"
-        await asyncio.sleep(1.5)
-        button.textContent = label
-        button.disabled = False
-
-
-def js_object(**fields: str) -> Any:
-    """Make a JavaScript object."""
-    return to_js(fields, dict_converter=Object.fromEntries)
-
-
-async def _fetch_token(url: str) -> str:
-    """Get a token for the introducers; "" if the site's server gives this visitor none."""
-    response = await window.fetch(url, js_object(cache="no-store", credentials="include"))
-    return str(await response.text()).strip() if response.ok else ""
+        return fetch if url else None
 
 
 # --- other tabs -----------------------------------------------------------------------------------

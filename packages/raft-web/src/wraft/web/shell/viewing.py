@@ -5,25 +5,23 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Awaitable, Callable, Iterable, Sequence
-from itertools import islice
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import RaftError, Refused, Role, Status, Viewer, WrongApp
 from wraft.transport.keeper import SourceStatus, follow
-from wraft.web.app import Commands, L, Person
-from wraft.web.page.messages import error_text
-from wraft.web.page.urls import format_fragment
-from wraft.web.shell.member_display import DrawScheduler
-from wraft.web.shell.opening_screen import STUCK_AFTER
-from wraft.web.shell.window_member import Countdowns
+from wraft.web import html as h
+from wraft.web.app import Commands, Person
+from wraft.web.notices.errors import ErrorScreen
+from wraft.web.shell.opening_screen import STUCK_AFTER, Opening
+from wraft.web.shell.window_member import BaseRoom
 
 if TYPE_CHECKING:
     from wraft.transport.common.cluster_key import ViewKey
     from wraft.transport.keeper import Token
     from wraft.transport.keeper.platform import Platform
     from wraft.web.app import FullRoom, Page
-    from wraft.web.services import Services
+    from wraft.web.document import Document
 
 _log = logging.getLogger("wraft.web")
 
@@ -33,137 +31,110 @@ _NOBODY: Final = Person("viewer", "Viewer", "#6a7080", "")
 class Viewing:
     """Follows the keepers, and draws the app and its bar."""
 
-    def __init__(self, services: Services, page: Page, key: ViewKey, route: str) -> None:
+    def __init__(self, document: Document, page: Page, key: ViewKey, route: str) -> None:
         self.key = key
-        self._services = services
-        self._document = services.document
-        self._noun = services.settings.noun
+        self._document = document
+        self._noun = document.settings.noun
         self._page = page
         self._viewer = Viewer(page.make_state())
         self._viewer.observe(self._on_change)
         self._status = SourceStatus()
-        self._scheduler = DrawScheduler(
-            self._draw, self._document.is_hidden, asyncio.get_running_loop()
-        )
-        self._room = ViewerRoom(services, key, route, self._viewer, self._on_change)
-        self._is_mounted = self._app_changed = False
+        self._room = ViewerRoom(document, key, route, self._viewer)
         self._began = time.monotonic()
 
     async def run(self, keepers: Sequence[str], platform: Platform, token: Token | None) -> None:
         """Show the data that the keepers at these URLs have, until the page is closed."""
+        document = self._document
         if not keepers:
-            self._document.show_error(
-                f"A link to view needs a server that stores the {self._noun}. This site has none.",
-                "Ask its sender for the link to edit.",
-            )
+            why = f"A link to view needs a server that stores the {self._noun}. This site has none."
+            document.show_error(ErrorScreen(why, "Ask its sender for the link to edit."))
             return
-        self._document.show_screen("opening")
-        self._scheduler.request()
+        document.show("opening", lambda: Opening(self._describe(self._status)).view(self._noun))
+        document.show_screen("opening")
         await follow(self._viewer, self.key, keepers, platform, report=self._on_status, token=token)
 
     def set_route(self, route: str) -> None:
         """The route in the URL has changed."""
         self._room.route = route
-        self._on_change()
+        self._document.refresh_app()
 
     def poll(self) -> None:
-        """Update what no event reports. Call it now and then, also while the window is hidden."""
-        self._scheduler.request()
-        self._scheduler.flush()
+        """Update what no event reports. Call it now and then."""
+        self._choose_screen()
+        self._document.redraw()
 
     def _on_status(self, status: SourceStatus) -> None:
-        self._status = status
+        if status != self._status:
+            self._status = status
+            self._document.redraw()
         self._on_change()
 
     def _on_change(self) -> None:
-        self._app_changed = True
-        self._scheduler.request()
+        self._document.refresh_app()
+        if self._document.screen == "opening" or self._viewer.problem:
+            asyncio.get_running_loop().call_soon(self._choose_screen)  # after the viewer's work
 
-    def _draw(self) -> None:
-        document, status = self._document, self._status
-        if document.screen == "error":
-            return
-        if error := self._viewer.problem:
-            document.show_part("view-bar", shown=False)
-            document.show_error(*self._explain(error))
-            return
-        if status.has_data and self._app_changed:
-            self._app_changed = False
-            self._draw_app()
-        if self._is_mounted:
-            is_live = status.is_live and not status.is_replaced
-            document.set_text("view-state", self._describe(status))
-            document.find("field", "view-lamp").className = "lamp safe" if is_live else "lamp"
-        else:
-            document.set_text("opening", self._describe(status))
+    def _choose_screen(self) -> None:
+        document = self._document
+        if self._viewer.problem and document.screen != "error":
+            document.freeze()
+            document.show_error(self._explain(self._viewer.problem))
+        elif self._status.has_data and document.screen == "opening":
+            document.show_app(self._page, cast("FullRoom[Any]", self._room))
+            document.show("bar", self._bar)
 
-    def _draw_app(self) -> None:
-        try:
-            if self._is_mounted:
-                self._page.refresh()
-                return
-            self._is_mounted, document = True, self._document
-            document.show_screen("running")
-            document.show_part("view-bar", shown=True)
-            # It disables all buttons and fields in it, also of an app that ignores `can_write`.
-            root = document.make("fieldset", "raft-read-only", disabled="", role="none")
-            document.app_root.replaceChildren(root)
-            self._page.mount(cast("FullRoom[Any]", self._room), root)
-            self._page.refresh()
-        except Exception as error:  # noqa: BLE001  (the app's code)
-            self._room.report(error)
+    def _bar(self) -> h.Element:
+        status = self._status
+        is_live = status.is_live and not status.is_replaced
+        state = h.span(self._describe(status), class_="advice", data_testid="view-state")
+        line = h.p(
+            h.span(class_=("lamp", is_live and "safe"), aria_hidden=True),
+            h.span("You can only look. ", state, role="status", data_testid="view-bar"),
+            class_="line viewing",
+        )
+        return h.section(line, class_="bar", aria_label="Status")
 
     def _describe(self, status: SourceStatus) -> str:
-        noun = self._noun
+        noun, is_shown = self._noun, self._document.screen == "running"
         if status.is_replaced:
             return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
         if status.is_live:
             return "Changes appear as they are made."
         if status.has_no_copy:
-            return "It may be out of date. " * self._is_mounted + (
+            return "It may be out of date. " * is_shown + (
                 f"A link to view works only while the server stores the {noun}, and it does not. "
                 "Ask the sender to choose “Always available” under “Invite”."
             )
         problem = "This device is offline." if self._document.is_offline() else status.problem
-        if self._is_mounted:
+        if is_shown:
             return f"It may be out of date. {problem}".strip()
         if problem and time.monotonic() - self._began >= STUCK_AFTER:
             return f"{problem} This page keeps trying."
         return f"Getting the {noun}…" if self._viewer.index else f"Looking for the {noun}…"
 
-    def _explain(self, error: RaftError) -> tuple[str, str]:
+    def _explain(self, error: RaftError) -> ErrorScreen:
         if isinstance(error, WrongApp):
-            return "This link belongs to another app.", "Ask its sender for the whole link."
+            return ErrorScreen(
+                "This link belongs to another app.", "Ask its sender for the whole link."
+            )
         _log.warning("The data cannot be shown: %s", error)
-        return (
+        return ErrorScreen(
             f"This version of the page cannot show the {self._noun} as it is now.",
             "Try again to get the newest version. If that does not help, tell the link's sender.",
         )
 
 
-class ViewerRoom:
+class ViewerRoom(BaseRoom):
     """A `wraft.web.Room`, which documents the methods. It refuses all commands."""
 
     can_write = False
     changes = people = ()
     me = _NOBODY
 
-    def __init__(
-        self,
-        services: Services,
-        key: ViewKey,
-        route: str,
-        viewer: Viewer[Any],
-        refresh: Callable[[], None],
-    ) -> None:
-        self._services = services
-        self._key = key
+    def __init__(self, document: Document, key: ViewKey, route: str, viewer: Viewer[Any]) -> None:
+        super().__init__(document, str(key), route, time.time)
         self._viewer = viewer
-        self._locals: dict[object, Any] = {}
-        self.route = route
-        self.refresh = refresh
         self.do: Any = Commands(type(viewer.state), self.propose)
-        self.seconds_until = Countdowns(time.time, refresh).seconds_until
 
     @property
     def state(self) -> Any:
@@ -207,36 +178,15 @@ class ViewerRoom:
         self._refuse()
         return False
 
-    def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
-        return self._services.dialog.confirm(question, yes)
-
     def _refuse(self) -> str:
-        noun = self._services.settings.noun
+        noun = self._document.settings.noun
         sentence = f"You can only look at this {noun}. To change it, ask for the link to edit."
-        self._services.messages.dismiss(sentence)
-        self._services.messages.show(sentence, "note")
+        self._document.messages.dismiss(sentence)
+        self._document.messages.show(sentence, "note")
         return sentence
-
-    def report(self, error: Exception) -> None:
-        if not isinstance(error, RaftError):
-            _log.error("The app's page has an error", exc_info=error)
-            self._services.messages.show(
-                f"A part of this page has an error, and may show too little: {error_text(error)}."
-            )
-
-    def link(self, route: str) -> str:
-        return format_fragment(str(self._key), route)
-
-    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
-        self._services.document.set_data_title(title or ", ".join(islice(contents, 3)))
 
     def name_of(self, _person: str) -> str:
         return "Somebody"
-
-    def local(self, kind: Callable[[], L]) -> L:
-        if kind not in self._locals:
-            self._locals[kind] = kind()
-        return cast("L", self._locals[kind])
 
     def observe_messages(self, _callback: object) -> Callable[[], None]:
         return lambda: None

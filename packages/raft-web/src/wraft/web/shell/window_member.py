@@ -1,9 +1,9 @@
-"""The member that an app gets from the shell, and the parts below it."""
+"""The room that an app gets from the shell."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
@@ -12,20 +12,23 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
 
 import msgspec
 
-from wraft.core import CommandFailed, Config, Context, Node, RaftError, Status
+from wraft.core import CommandFailed, Config, Context, Node, RaftError, Refused, Status
 from wraft.core.state_machine.introspection import apply_function
-from wraft.web.app import Commands, L, Link
+from wraft.web.app import Commands, L
+from wraft.web.document import MIN_INTERVAL
+from wraft.web.notices.errors import failed_write
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
+from wraft.web.presence.people_bar import PeopleBar
 
 if TYPE_CHECKING:
     from wraft.core import QueuedCommand
-    from wraft.transport.common.cluster_key import Durability
-    from wraft.transport.webrtc.browser.transport import BrowserTransport
-    from wraft.web.app import Internals, Person
-    from wraft.web.presence.people import People
-    from wraft.web.runtime.freezable_transport import FreezableTransport
-    from wraft.web.storage.cluster_store import MemberStorage
+    from wraft.web.app import Change, Internals, Person
+    from wraft.web.document import Document
+    from wraft.web.storage.cluster_store import ClusterStore
+
+SLOW_AFTER: Final = 0.5
+"""Seconds after which the bar says that a change waits. It can take twice as long to notice."""
 
 _TICK_MARGIN: Final = 0.005
 """Seconds that a countdown is drawn late. Browsers round their clocks, and a draw that comes too
@@ -51,13 +54,36 @@ class _Guess(Context):
         raise LookupError("Any guess would show the wrong numbers for a moment")
 
 
-class Countdowns:
-    """`Room.seconds_until`, on the clock `now`."""
+class BaseRoom:
+    """What the rooms of members and of viewers have in common. `wraft.web.Room` documents it.
 
-    def __init__(self, now: Callable[[], float], refresh: Callable[[], None]) -> None:
+    :param now: the clock of countdowns
+    """
+
+    def __init__(self, document: Document, key: str, route: str, now: Callable[[], float]) -> None:
+        self.route = route
+        self.confirm = document.dialog.confirm
+        self.refresh = document.refresh_app
+        self.report = document.report
+        self._document = document
+        self._key = key
         self._now = now
-        self._refresh = refresh
+        self._locals: dict[object, Any] = {}
         self._tick: asyncio.TimerHandle | None = None
+
+    def link(self, route: str) -> str:
+        """The `href` of `route` in this cluster."""
+        return format_fragment(self._key, route)
+
+    def local(self, kind: Callable[[], L]) -> L:
+        """This window's instance of a class."""
+        if kind not in self._locals:
+            self._locals[kind] = kind()
+        return cast("L", self._locals[kind])
+
+    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
+        """Title the page with the title of its data, or with the first three of `contents`."""
+        self._document.set_data_title(title or ", ".join(islice(contents, 3)))
 
     def seconds_until(self, when: float) -> int:
         """The whole seconds that are left. The app is drawn again when they change."""
@@ -74,65 +100,41 @@ class Countdowns:
 
     def _on_tick(self) -> None:
         self._tick = None
-        self._refresh()
+        self.refresh()
 
 
-class WindowMember:
+class WindowMember(BaseRoom):
     """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
 
-    :param on_failure: called with the error of each proposal that fails, even if the app awaits it
-    :param on_propose: called at each proposal
-    :param on_title: called with the title that the app gives to its data, perhaps ""
-    :param on_refresh: draws the app soon
-    :param on_error: shows an error of the app's code
-    :param ask_name: shows the dialog for the name, until it is closed
-    :param confirm: see `Room.confirm`
-    :param known_name: returns the last name of a person who is not here
     :param keeps_refused: the app shows refused changes, and discards them
     """
 
     can_write = True
-
-    presence: People
-    """Set this before the app is mounted."""
 
     borrowed: Any = None
     """The state of another device, while this one has none of its own."""
 
     def __init__(
         self,
+        document: Document,
         node: Node[Any, Any],
-        key: str,
+        store: ClusterStore,
         route: str,
-        on_failure: Callable[[RaftError], None],
         internals: Internals,
         *,
-        on_propose: Callable[[], None] = lambda: None,
-        on_title: Callable[[str], None] = lambda _: None,
-        on_refresh: Callable[[], None] = lambda: None,
-        on_error: Callable[[Exception], None] = lambda _: None,
-        ask_name: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0),
-        confirm: Callable[..., Awaitable[bool]] = lambda *_: asyncio.sleep(0, result=False),
-        known_name: Callable[[str], str | None] = lambda _: None,
         keeps_refused: bool = False,
     ) -> None:
+        super().__init__(document, store.key, route, node.now)
         self._node = node
-        self._key = key
-        self._on_propose = on_propose
-        self._on_title = on_title
-        self._on_failure = on_failure
         self._keeps_refused = keeps_refused
-        self._on_error = on_error
-        self._ask_name = ask_name
-        self._known_name = known_name
-        self._locals: dict[object, Any] = {}
         self._not_guessed: set[QueuedCommand] = set()
-        self.seconds_until = Countdowns(node.now, on_refresh).seconds_until
-        self.confirm = confirm
-        self.refresh = on_refresh
+        self._refusal: str | None = None
+        """The message about the last refused change, or ""; None before the first change."""
         self.do: Any = Commands(type(node.state), self.propose)
-        self.route = route
         self.internals = internals
+        self.presence = PeopleBar(document, node, store)
+        self.pending = PendingChanges(document, lambda: node.queued)
+        self.discard: Callable[..., None] = node.discard
         self.send_message = node.send_message
         self.submit = node.submit  # no method in between: it is called very often
         self.submit_many = node.submit_many
@@ -178,10 +180,6 @@ class WindowMember:
         """This window's changes that wait or were refused."""
         return self._node.queued
 
-    def discard(self, change: Any) -> None:
-        """Remove a refused change."""
-        self._node.discard(change)
-
     def continue_changes(self) -> None:
         """Report the failures of changes from before a reload. Call it once the node runs."""
         for change in self._node.queued:
@@ -220,46 +218,49 @@ class WindowMember:
                     self._node.discard(change)
             self._on_failure(outcome)
 
+    def _on_propose(self) -> None:
+        if self._refusal is None:  # Now there is something to keep, so the browser may ask.
+            self._document.request_persistence()
+        elif self._refusal:
+            self._document.messages.dismiss(self._refusal)  # The user has read it.
+        self._refusal = ""
+        self.pending.on_proposal()
+
+    def _on_failure(self, error: RaftError) -> None:
+        self.refresh()
+        if any(change.error is error for change in self.changes):  # The app shows it.
+            return
+        if isinstance(error, Refused):
+            self._refusal = str(error) or "This is not possible now."
+            self._document.messages.show(self._refusal, "note")
+        else:
+            self._document.messages.show(failed_write(error))
+
     @property
     def me(self) -> Person:
         """The person in this window."""
-        return self.presence.person(self._node.node_id)
+        return self.presence.people.person(self._node.node_id)
 
     @property
     def people(self) -> tuple[Person, ...]:
         """The others who are here now."""
-        return self.presence.others
+        return self.presence.people.others
 
     def name_of(self, person: str) -> str:
         """The name of a person, who may have left."""
         if person == self._node.node_id:
-            return self.presence.profile.name
-        return self._known_name(person) or "Somebody"
+            return self.me.name
+        return self.presence.names.get(person) or "Somebody"
 
     async def ask_name(self) -> bool:
         """Ask for a name unless the person has chosen one."""
         if not self.me.has_name:
-            await self._ask_name()
+            await self.presence.ask_name()
         return self.me.has_name
-
-    def local(self, kind: Callable[[], L]) -> L:
-        """This window's instance of a class."""
-        if kind not in self._locals:
-            self._locals[kind] = kind()
-        return cast("L", self._locals[kind])
-
-    def report(self, error: Exception) -> None:
-        """Show an error of the app's code. The user has already seen why a proposal failed."""
-        if not isinstance(error, RaftError):
-            self._on_error(error)
 
     def set_activity(self, activity: str) -> None:
         """Show the others what the user does."""
-        self.presence.set_activity(activity)
-
-    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
-        """Title the page with the title of its data, or with the first three of `contents`."""
-        self._on_title(title or ", ".join(islice(contents, 3)))
+        self.presence.people.set_activity(activity)
 
     def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
         """Call `callback` with each message of the app; returns a function that ends it."""
@@ -270,86 +271,49 @@ class WindowMember:
 
         return self._node.observe_messages(take)
 
-    def link(self, route: str) -> str:
-        """The `href` of `route` in this cluster."""
-        return format_fragment(self._key, route)
 
+class PendingChanges:
+    """Draws the app while a change is pending, and notices one that waits for `SLOW_AFTER`.
 
-class WindowInternals:
-    """A `wraft.web.app.Internals`, which documents the methods.
+    It costs nothing for each change.
 
-    :param stop: stops the member
+    :param changes: returns the changes of this window, the newest last
     """
 
-    def __init__(
-        self,
-        node: Node[Any, Any],
-        *,
-        freezable: FreezableTransport,
-        transport: BrowserTransport,
-        storage: MemberStorage,
-        durability: Durability,
-        stop: Callable[[], None],
-    ) -> None:
-        self.durability = str(durability)
-        self._node = node
-        self._stop = stop
-        self._freezable = freezable
-        self._transport = transport
-        self._storage = storage
-        self._thaw: asyncio.TimerHandle | None = None
+    def __init__(self, document: Document, changes: Callable[[], Sequence[Change]]) -> None:
+        self.is_slow = False
+        self._document = document
+        self._changes = changes
+        self._has_proposed = False
+        self._watched: Change | None = None
 
-    @property
-    def storage_used(self) -> int:
-        """The size of the journal."""
-        return self._storage.used
+    def on_proposal(self) -> None:
+        """Draw the app if the command is still pending after a moment. Most are applied before."""
+        if not self._has_proposed:
+            self._has_proposed = True
+            asyncio.get_running_loop().call_later(MIN_INTERVAL, self._draw)
 
-    @property
-    def storage_quota(self) -> int | None:
-        """What this site may store."""
-        return self._storage.quota
+    def _draw(self) -> None:
+        self._has_proposed = False
+        if any(change.error is None for change in self._changes()):
+            self.watch()
+            self._document.refresh_app()
 
-    @property
-    def links(self) -> dict[str, Link]:
-        """The links by member."""
-        return {
-            peer: Link(str(stats.state), stats.round_trip, stats.buffered)
-            for peer, stats in self._transport.stats().items()
-        }
+    def watch(self) -> None:
+        """Look at the newest change again later, and so on until none is pending."""
+        if self._watched is None:
+            self._check()
 
-    async def paths(self) -> Mapping[str, str]:
-        """How each connected member is reached."""
-        return {peer: str(path) for peer, path in (await self._transport.paths()).items()}
+    def close(self) -> None:
+        """The member stops, so its changes stay pending."""
+        self._changes = tuple
 
-    async def step_down(self) -> str:
-        """Transfer the leadership."""
-        return await self._node.admin.transfer_leadership()
-
-    def drop_link(self, peer: str) -> bool:
-        """Break a link."""
-        return self._transport.drop(peer)
-
-    def stop(self) -> None:
-        """Stop the member cleanly."""
-        self._resume()  # while its clock stands still, it would wait forever for its successor
-        self._stop()
-
-    def freeze(self, seconds: float) -> None:
-        """Freeze the member for this time."""
-        self._freezable.freeze()
-        if self._thaw is not None:
-            self._thaw.cancel()
-        self._thaw = asyncio.get_running_loop().call_later(seconds, self._resume)
-
-    @property
-    def frozen_for(self) -> float:
-        """Seconds until the member continues."""
-        if self._thaw is None:
-            return 0.0
-        return max(0.0, self._thaw.when() - asyncio.get_running_loop().time())
-
-    def _resume(self) -> None:
-        if self._thaw is not None:
-            self._thaw.cancel()
-            self._thaw = None
-        self._freezable.resume()
+    def _check(self) -> None:
+        waiting = [change for change in self._changes() if change.error is None]
+        is_slow = any(change is self._watched for change in waiting)
+        self._watched = waiting[-1] if waiting else None
+        if waiting:
+            asyncio.get_running_loop().call_later(SLOW_AFTER, self._check)
+        if is_slow != self.is_slow:
+            self.is_slow = is_slow
+            self._document.redraw()

@@ -135,20 +135,36 @@ const painted = () =>
     setTimeout(done, 200);
   });
 
-export function showError(sentence, hint) {
-  document.querySelector('[data-part="page"]').hidden = false;
-  for (const screen of document.querySelectorAll("[data-screen]")) {
-    screen.hidden = screen.dataset.screen !== "error";
+const reload = () => location.reload();
+field("use-update").onclick = reload;
+
+// Shows one screen of page.html; "running" is the app.
+function showScreen(screen) {
+  const running = screen === "running";
+  for (const section of document.querySelectorAll("[data-screen]")) {
+    section.hidden = section.dataset.screen !== screen;
   }
-  field("error-text").textContent = sentence;
-  field("error-hint").textContent = hint ?? "";
-  root.dataset.raft = "error";
-  field("error-title").focus();
+  document.querySelector('[data-part="page"]').hidden = running;
+  document.getElementById("app-root").hidden = !running;
+  for (const style of document.querySelectorAll("link[data-app-style]")) {
+    style.media = running ? "all" : "not all";
+  }
+  const step = `${root.dataset.raft} to ${screen}`;
+  root.dataset.raft = screen;
+  // What had the focus is gone, so the keyboard and the screen reader continue at the heading.
+  if (screen === "error" || step === "overview to opening" || step === "running to overview") {
+    document.getElementById(`raft-${screen}`).focus();
+  }
 }
 
-document.addEventListener("click", ({ target }) => {
-  if (target.closest('[data-action="reload"]')) location.reload();
-});
+function showError(sentence, hint, title, button, onClick) {
+  field("error-text").textContent = sentence;
+  field("error-hint").textContent = hint;
+  if (title) field("error-title").textContent = title;
+  if (button) field("retry").textContent = button;
+  field("retry").onclick = () => void (onClick ?? reload)();
+  showScreen("error");
+}
 
 // What unfolds at the lower edge of a dialog would stay out of sight.
 const showUnfolded = ({ target }) => {
@@ -182,7 +198,7 @@ try {
   python.registerJsModule("wraft_view", { mount });
   const shell = python.pyimport("wraft.web.shell.shell");
   performance.mark("raft-imports");
-  shell.start(JSON.stringify({ ...config, ...settings }), ticker);
+  shell.start(JSON.stringify({ ...config, ...settings }), ticker, { showScreen, showError });
   // Later, because both read all files again, from the browser's cache.
   setTimeout(() => keepSite().then(storeSnapshot), 3000);
 } catch (error) {

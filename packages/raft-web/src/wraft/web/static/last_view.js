@@ -236,7 +236,7 @@
   function keep() {
     const found = root.dataset.raft === "running" && bookmark();
     if (!found) return;
-    const lineHeight = part("bar").lastElementChild.offsetHeight;
+    const lineHeight = part("bar")?.lastElementChild.offsetHeight;
     const view = JSON.stringify({ time: Date.now(), lineHeight, html: copyTop(app).innerHTML });
     if (view.length > MAX_LENGTH) localStorage.removeItem(`${found.place}/view`);
     else localStorage.setItem(`${found.place}/view`, view);

@@ -43,6 +43,15 @@ function focusFirst(places) {
   }
 }
 
+// The browser gives the focus back when a dialog closes.
+function setOpen(dialog, open) {
+  if (!open) return dialog.close();
+  if (dialog.open) return;
+  dialog.showModal();
+  dialog.querySelector("[data-autofocus]")?.focus();
+  dialog.scrollTop = 0;
+}
+
 function fieldsOf(form, submitter) {
   const counts = (field) =>
     field.matches("button, [type=submit]")
@@ -127,12 +136,18 @@ export function mount(root, onEvent) {
   };
 
   function make(node) {
-    const { autofocus, ...props } = node.props;
+    const { autofocus, modal, ...props } = node.props;
     if (autofocus) props["data-autofocus"] = ""; // for last_view.js
     const events = node.events ?? {};
     for (const [kind, how] of Object.entries(events)) {
       if (kind === "mount") continue;
       props[kind === "key" ? "onKeyDown" : `on${kind}`] = (event) => handle(node, kind, how, event);
+    }
+    // The event "close" comes a frame after Escape, and a drawing in between would open it again.
+    if (modal !== undefined && props.onclose) {
+      const closed = props.onclose;
+      props.oncancel ??= (event) => event.target === event.currentTarget && closed(event);
+      props.onclose = (event) => event.target.open || closed(event);
     }
     const name = isBox(props) ? "checked" : "value";
     const isField = /^(input|select|textarea)$/.test(node.tag);
@@ -141,7 +156,7 @@ export function mount(root, onEvent) {
     if (isBox(props) && "value" in props) props.defaultValue = props.value; // Preact omits "on"
     // Otherwise Preact makes one field of another, with what the user has typed.
     if (isField && props.name) props.key = `${props.name} ${props.defaultValue}`;
-    if (isField || autofocus !== undefined || "mount" in events) {
+    if (isField || autofocus !== undefined || modal !== undefined || "mount" in events) {
       props.ref = (dom) => {
         if (!dom) return;
         // A list's value also changes with its options, which is no edit.
@@ -151,6 +166,7 @@ export function mount(root, onEvent) {
         }
         if (autofocus && autofocus !== focused.get(dom)) afterDrawing.push(() => dom.focus());
         focused.set(dom, autofocus);
+        if (modal !== undefined) afterDrawing.push(() => setOpen(dom, modal));
       };
     }
     return h(node.tag, props, node.children.map(child));
@@ -184,7 +200,8 @@ export function mount(root, onEvent) {
       form = submission(currentTarget);
     } else if (kind === "change" || kind === "input") {
       value = valueOf(target);
-      const group = target.type === "radio" ? document.getElementsByName(target.name) : [];
+      const all = target.type === "radio" ? root.querySelectorAll("input") : [];
+      const group = [...all].filter((one) => one.name === target.name);
       if (kind === "change") delivered = [target, ...group];
     }
     typedIn = target;

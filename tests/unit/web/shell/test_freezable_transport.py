@@ -10,8 +10,8 @@ from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from wraft.web.runtime import freezable_transport
-from wraft.web.runtime.freezable_transport import FreezableTransport
+from wraft.web.shell import internals
+from wraft.web.shell.internals import FreezableTransport
 
 
 class Below:
@@ -98,7 +98,7 @@ async def test_it_stores_a_limited_number_of_messages(
     received: list[object],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(freezable_transport, "MAX_MESSAGES", 2)
+    monkeypatch.setattr(internals, "MAX_MESSAGES", 2)
     transport.freeze()
     for number in range(3):
         below.deliver("b", b"%d" % number)

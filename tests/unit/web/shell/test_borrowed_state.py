@@ -1,14 +1,17 @@
 """Whom a page asks for its state, and which state it shows."""
 
+import asyncio
 from collections.abc import Coroutine
+from functools import partial
 from typing import Any, cast
+from unittest.mock import Mock
 
 from msgspec.structs import replace
 
 from tests.unit.statuses import make_status
 from wraft.core import Status, errors
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.administration.peer_states import PeerStates
+from wraft.web.shell.opening_screen import BorrowedState
 
 NEWCOMER = make_status(node_id="new", voters=(), leader=None, connected=("a", "b", "c"))
 
@@ -18,15 +21,12 @@ class Page:
 
     def __init__(self, **answers: int | Exception) -> None:
         self.answers = answers
-        self.now = 0.0
         self.asked: list[str] = []
         self.tasks: list[Coroutine[Any, Any, None]] = []
-        self.states = PeerStates(
-            cast("Any", self),
-            list,
-            spawn=self.tasks.append,
-            changed=lambda: None,
-            clock=lambda: self.now,
+        self.borrowed: list[str] | None = None
+        document = Mock(spawn=self.tasks.append)
+        self.states = BorrowedState(
+            document, cast("Any", self), list, partial(setattr, self, "borrowed")
         )
 
     async def fetch_state(self, peer: str, into: list[str], *, newer_than: int) -> int:
@@ -37,11 +37,11 @@ class Page:
         into.append(peer)
         return answer if answer > newer_than else 0
 
-    async def poll(self, status: Status, *, is_newcomer: bool = True) -> list[str]:
+    async def poll(self, status: Status) -> list[str]:
         """Let a second pass; return who was asked."""
-        self.now += 1
+        await asyncio.sleep(1)
         self.asked = []
-        self.states.poll(status, is_newcomer=is_newcomer)
+        self.states.poll(status)
         while self.tasks:
             await self.tasks.pop(0)
         return self.asked
@@ -51,12 +51,11 @@ async def test_a_newcomer_waits_for_a_leader_and_then_shows_the_newest_state() -
     page = Page(a=5, b=9, c=7)
     assert await page.poll(NEWCOMER) == []
     await page.poll(NEWCOMER)
-    assert page.states.borrowed == ["b"]
+    assert page.borrowed == ["b"]
     page.answers["a"] = 10
     await page.poll(NEWCOMER)
-    assert page.states.borrowed == ["a"]
-    assert await page.poll(NEWCOMER, is_newcomer=False) == []
-    assert page.states.borrowed is None
+    assert page.borrowed == ["a"]
+    assert await page.poll(replace(NEWCOMER, leader="a")) == []
 
 
 async def test_a_silent_peer_is_asked_again_but_not_one_with_an_unreadable_state() -> None:
@@ -64,7 +63,7 @@ async def test_a_silent_peer_is_asked_again_but_not_one_with_an_unreadable_state
     await page.poll(NEWCOMER)
     assert await page.poll(NEWCOMER) == ["a", "b", "c"]
     assert await page.poll(NEWCOMER) == ["a", "c"]
-    assert page.states.borrowed is None
+    assert page.borrowed is None
 
 
 async def test_a_device_of_another_cluster_is_not_asked() -> None:

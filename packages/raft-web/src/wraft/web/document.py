@@ -1,0 +1,288 @@
+"""The page around an app: its screens and regions, and what all parts of the shell share.
+
+`static/page.html` has what must work before Python runs, and an empty element for each *region*.
+A region shows a view, which is a function that returns `wraft.web.html` elements, as an app's does.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+import re
+from collections.abc import Callable, Coroutine
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+from wraft.core import RaftError, StorageInUse
+from wraft.web.notices.errors import ErrorScreen, error_screen
+from wraft.web.page.messages import ConfirmDialog, MessageBar, error_text
+from wraft.web.page.urls import PageAddress
+from wraft.web.storage.storage_manager import StorageManager
+from wraft.web.view import Root
+
+if TYPE_CHECKING:
+    from wraft.web.app import FullRoom, Page
+    from wraft.web.html import Child
+    from wraft.web.page.settings import Settings
+
+_log = logging.getLogger("wraft.web")
+
+Screen = Literal["loading", "overview", "opening", "running", "error"]
+Region = Literal["overview", "opening", "messages", "old-version", "bar"]
+
+MIN_INTERVAL: Final = 0.05
+"""Seconds between two drawings. Under load every write changes something, and drawing 60 times a
+second would take a fifth of the processor."""
+
+_MAX_FILE_NAME: Final = 40  # characters
+
+
+class Document:
+    """One object for the whole page.
+
+    :param window: JavaScript's
+    :param screens: the functions of `boot.mjs` that show a screen; None in somebody else's page
+    """
+
+    def __init__(self, settings: Settings, window: Any, screens: Any = None) -> None:
+        location, navigator = window.location, window.navigator
+        self.settings = settings
+        self.window = window
+        self.address = PageAddress(
+            location.protocol, location.hostname, location.port, location.pathname
+        )
+        self.storage_manager = StorageManager(
+            getattr(navigator, "storage", None), getattr(navigator, "permissions", None)
+        )
+        self.messages = MessageBar(partial(self.draw, "messages"))
+        self.dialog = ConfirmDialog(partial(self.draw, "messages"))
+        self.screen: Screen = "loading"
+        self.app: Page | None = None
+        """The app, while it is shown."""
+        self._dom = window.document
+        self._screens = screens
+        self._title = self.title
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._roots: dict[Region, Root] = {}
+        self._views: dict[Region, Callable[[], Child]] = {
+            "messages": lambda: (self.messages.view(), self.dialog.view())
+        }
+        loop = asyncio.get_event_loop()
+        # Separate, so that a command draws only the app.
+        self._shell_drawing = DrawScheduler(self._draw_shell, self.is_hidden, loop)
+        self._app_drawing = DrawScheduler(self._draw_app, self.is_hidden, loop)
+        self.redraw = self._shell_drawing.request
+        """Draws the bar and the opening screen soon."""
+        self.refresh_app = self._app_drawing.request
+        """Draws the app soon."""
+
+    # --- screens and regions --------------------------------------------------------------------
+
+    def show_screen(self, screen: Screen) -> None:
+        """Show one screen; "running" is the app."""
+        self.screen = screen
+        if self._screens is not None:
+            self._screens.showScreen(screen)
+
+    def show_error(self, error: ErrorScreen, on_click: Any = None) -> None:
+        """Show the error screen. Its button reloads the page, unless it has a proxy to call."""
+        self.clear("bar")
+        self.screen = "error"
+        if self._screens is not None:
+            self._screens.showError(*error, on_click)
+
+    def show(self, region: Region, view: Callable[[], Child]) -> None:
+        """Let a region show this view. It is drawn now, and after each of its handlers."""
+        self._views[region] = view
+        self.draw(region)
+
+    def clear(self, region: Region) -> None:
+        """Let a region show nothing."""
+        self.show(region, tuple)
+
+    def draw(self, region: Region) -> None:
+        """Draw a region now."""
+        if region not in self._roots and (element := self._find(region)):
+            self._roots[region] = Root(
+                element,
+                partial(self._view, region),
+                refresh=partial(asyncio.get_event_loop().call_soon, self.draw, region),
+                report=self._fail,
+            )
+        if region in self._roots and region in self._views:
+            self._roots[region].draw()
+
+    def _find(self, region: Region) -> Any:
+        return self._dom.querySelector(f'#raft-shell [data-region="{region}"]')
+
+    def _view(self, region: Region) -> Child:
+        return self._views.get(region, tuple)()
+
+    def _draw_shell(self) -> None:
+        self.draw("bar")
+        if self.screen == "opening":
+            self.draw("opening")
+
+    def flush(self) -> None:
+        """Draw what was requested. Call it now and then: nothing else draws a hidden window."""
+        self._shell_drawing.flush()
+        self._app_drawing.flush()
+
+    # --- the app --------------------------------------------------------------------------------
+
+    def show_app(self, page: Page, room: FullRoom[Any]) -> None:
+        """Mount the app."""
+        self.app = page
+        self.show_screen("running")
+        root = self._dom.getElementById("app-root")
+        if not room.can_write:  # This also disables the controls of an app that ignores it.
+            root.innerHTML = '<fieldset class="raft-read-only" role="none" disabled></fieldset>'
+            root = root.firstChild
+        try:
+            page.mount(room, root)
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self.report(error)
+        self.refresh_app()
+
+    def _draw_app(self) -> None:
+        try:
+            if self.app is not None:
+                self.app.refresh()
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self.report(error)
+
+    def report(self, error: Exception) -> None:
+        """See `wraft.web.app.FullRoom`. The member continues, because the others need its vote."""
+        if not isinstance(error, RaftError):  # The user has already seen why a proposal failed.
+            _log.error("The app's page has an error", exc_info=error)
+            self.messages.show(
+                f"A part of this page has an error, and may show too little: {error_text(error)}. "
+                "Nothing is lost."
+            )
+
+    def freeze(self) -> None:
+        """Leave the app, the bar and the opening screen as they are: the member has stopped."""
+        self.app = None
+        self._views.pop("bar", None)
+        self._views.pop("opening", None)
+
+    def remove_app(self) -> None:
+        """Remove what the app has drawn, its title, the messages and the bar."""
+        self._dom.getElementById("app-root").replaceChildren()
+        self.set_data_title("")
+        self.messages.clear()
+        self.clear("old-version")
+        self.clear("bar")
+
+    @property
+    def title(self) -> str:
+        """The title of the page, which an app may change."""
+        return str(self._dom.title)
+
+    @property
+    def data_title(self) -> str:
+        """The title that the app has given its data; "" if it has none."""
+        return "" if self.title == self._title else self.title
+
+    def set_data_title(self, title: str) -> None:
+        """Title the page with the title of its data, or with the app's if that is empty."""
+        title = title or self._title
+        if title != self.title:
+            self._dom.title = title
+
+    # --- the browser ----------------------------------------------------------------------------
+
+    def is_hidden(self) -> bool:
+        """Whether the window is hidden now."""
+        return bool(self._dom.hidden)
+
+    def is_offline(self) -> bool:
+        """Whether the browser knows that it has no network."""
+        return not self.window.navigator.onLine
+
+    def js_object(self, **fields: str) -> Any:
+        """Make a JavaScript object."""
+        return self.window.JSON.parse(json.dumps(fields))
+
+    def object_url(self, text: str, media_type: str) -> str:
+        """Return a URL from which the browser loads this text."""
+        window = self.window
+        blob = window.Blob.new(window.Array.of(text), self.js_object(type=media_type))
+        return str(window.URL.createObjectURL(blob))
+
+    def download(self, text: str) -> None:
+        """Let the browser save JSON as a file, named after the title of the page."""
+        name = "-".join(re.findall(r"\w+", self.title))[:_MAX_FILE_NAME] or "data"
+        link = self._dom.createElement("a")
+        link.href, link.download = self.object_url(text, "application/json"), f"{name}.json"
+        link.click()
+        # Not immediately: the browser may first ask the user where to save it.
+        self.window.setTimeout(self.window.URL.revokeObjectURL, 600_000, link.href)
+
+    def request_persistence(self) -> None:
+        """Ask the browser to keep the stored data. Call it on a click: the browser may ask back."""
+        descriptor = self.js_object(name="persistent-storage")
+        self.spawn(self.storage_manager.request_persistence(descriptor))
+
+    # --- tasks ----------------------------------------------------------------------------------
+
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        """Run `work` in a task. If it raises, the error screen shows why."""
+        task = asyncio.get_running_loop().create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._on_done)
+        return task
+
+    def _on_done(self, task: asyncio.Task[None]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled() and isinstance(error := task.exception(), Exception):
+            self._fail(error)
+
+    def _fail(self, error: Exception) -> None:
+        if not isinstance(error, StorageInUse):
+            _log.error("The page cannot continue", exc_info=error)
+        self.show_error(error_screen(error, self.settings.noun))
+
+
+class DrawScheduler:
+    """Calls `draw` in a turn of the event loop of its own.
+
+    It requests no animation frame: the browser would render a frame even if nothing changed.
+
+    :param draw: draws whatever changed
+    :param is_hidden: whether the window is hidden now
+    """
+
+    def __init__(
+        self,
+        draw: Callable[[], None],
+        is_hidden: Callable[[], bool],
+        loop: asyncio.AbstractEventLoop,
+    ) -> None:
+        self._draw = draw
+        self._is_hidden = is_hidden
+        self._loop = loop
+        self._requested = False
+        self._drawn_at = loop.time() - MIN_INTERVAL
+
+    def request(self) -> None:
+        """Draw soon. In a hidden window nothing is drawn before `flush`."""
+        if not self._requested:
+            self._requested = True
+            rest = self._drawn_at + MIN_INTERVAL - self._loop.time()
+            self._loop.call_later(max(0.0, rest), self._on_time)
+
+    def flush(self) -> None:
+        """Draw now if drawing was requested. Call it now and then, also in a hidden window."""
+        if self._requested:
+            self._draw_now()
+
+    def _on_time(self) -> None:
+        if self._requested and not self._is_hidden():
+            self._draw_now()
+
+    def _draw_now(self) -> None:
+        self._requested = False
+        self._drawn_at = self._loop.time()
+        self._draw()
