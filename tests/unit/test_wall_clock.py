@@ -16,7 +16,7 @@ ALLOWED = {
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "keeper/group_commit.py": "the day on which a copy was used, for its expiry",
     "node/cli/credentials.py": "shows when a token ends",
-    "node/doctor/addresses.py": "when a certificate expires",
+    "node/doctor/environment.py": "when a certificate expires",
     "node/member/member.py": "passes it to its node",
     "node/testing.py": "puts it forward for the timers of a test",
     "node/process/log.py": "the time in log lines",

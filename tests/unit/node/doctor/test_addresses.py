@@ -6,7 +6,7 @@ import time
 import pytest
 
 from tools.harness.ports import free_ports
-from wraft.node.doctor.addresses import (
+from wraft.node.doctor.environment import (
     check_addresses,
     check_certificates,
     check_clocks,

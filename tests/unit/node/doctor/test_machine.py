@@ -9,15 +9,15 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from wraft.node.doctor import machine
-from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
+from wraft.node.doctor import environment
+from wraft.node.doctor.environment import check_disk_speed, check_free_space, check_open_files
 
 
 def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     new = tmp_path / "not" / "created" / "yet"
-    monkeypatch.setattr(machine, "SLOW_WRITE", 1e9)
+    monkeypatch.setattr(environment, "SLOW_WRITE", 1e9)
     assert not check_disk_speed(new).is_problem
-    monkeypatch.setattr(machine, "SLOW_WRITE", 0)
+    monkeypatch.setattr(environment, "SLOW_WRITE", 0)
     assert check_disk_speed(new).is_problem
     assert list(tmp_path.iterdir()) == []
 
@@ -25,7 +25,7 @@ def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 def test_a_disk_that_hangs_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     returns = threading.Event()
     monkeypatch.setattr(os, "fsync", lambda _: returns.wait())
-    monkeypatch.setattr(machine, "DISK_TIMEOUT", 0.01)
+    monkeypatch.setattr(environment, "DISK_TIMEOUT", 0.01)
     finding = check_disk_speed(tmp_path)
     returns.set()
     assert finding.is_problem

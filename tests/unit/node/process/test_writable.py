@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from wraft.node.doctor.diagnosis import examine_running
+from wraft.node.cli.doctor import examine_running
 from wraft.node.process import member_process
 
 pytestmark = pytest.mark.real_clock

@@ -1,15 +1,24 @@
-"""Checks of what answers at the addresses of the members."""
+"""Checks of what a member depends on: its machine, and what answers at the members' addresses."""
 
 from __future__ import annotations
 
 import asyncio
+import os
+import resource
+import shutil
 import socket
+import tempfile
+import threading
 import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
+from pathlib import Path
+from queue import Empty, SimpleQueue
+from statistics import median
 from typing import Final
 
 from wraft.core import name_of
+from wraft.node.data_directory import journal_bytes
 from wraft.node.doctor.finding import Finding
 from wraft.transport.common import AddressReport
 
@@ -140,3 +149,84 @@ def check_certificates(reports: Sequence[AddressReport]) -> Finding:
         return Finding("certificates", text)
     advice = "Replace its files. The member reads them again by itself."
     return Finding("certificates", text, advice)
+
+
+# --- this machine: its disk, and what a process may open ------------------------------------------
+
+SLOW_WRITE: Final = 0.05
+"""Seconds for one durable write. Above this, every change of the cluster is noticeably slow."""
+MIN_FREE: Final = 100 * 2**20
+"""Free bytes. A snapshot needs as much again as the journal, besides."""
+MIN_FILES: Final = 1024
+"""Open files of a process. Each connection is one, also those of strangers and clients."""
+DISK_TIMEOUT: Final = 10.0
+"""Seconds after which the measurement of a disk gives up."""
+
+_WRITES: Final = 15
+_FASTER_DISK: Final = "Use a local SSD, or see what else writes to this disk."
+
+
+def check_disk_speed(directory: Path) -> Finding:
+    """Measure how long a small write takes until it is on the disk."""
+    findings: SimpleQueue[Finding] = SimpleQueue()
+    # A daemon, because a disk that hangs never lets it end.
+    threading.Thread(target=lambda: findings.put(_time_writes(directory)), daemon=True).start()
+    try:
+        return findings.get(timeout=DISK_TIMEOUT)
+    except Empty:
+        text = f"{_WRITES} writes to {directory} take more than {DISK_TIMEOUT:g} s."
+        return Finding("disk", text, _FASTER_DISK)
+
+
+def _time_writes(directory: Path) -> Finding:
+    times = []
+    try:
+        with tempfile.TemporaryFile(dir=_existing(directory), buffering=0) as file:
+            for _ in range(_WRITES):
+                start = time.perf_counter()
+                file.write(bytes(4096))
+                os.fsync(file.fileno())
+                times.append(time.perf_counter() - start)
+    except OSError as error:
+        return Finding(
+            "disk",
+            f"{directory} cannot be written: {error.strerror}.",
+            "Free some space, or allow this user to write there.",
+        )
+    text = f"A write to {directory} takes {median(times) * 1000:.1f} ms until it is on the disk."
+    if median(times) < SLOW_WRITE:
+        return Finding("disk", text)
+    return Finding("disk", text, _FASTER_DISK)
+
+
+def check_free_space(directory: Path) -> Finding:
+    """Compare the free space with the size of the journal."""
+    free = shutil.disk_usage(_existing(directory)).free
+    needed = MIN_FREE + 2 * journal_bytes(directory)
+    text = f"{free / 1e9:.1f} GB are free."
+    if free >= needed:
+        return Finding("disk", text)
+    return Finding("disk", text, f"Free some space: the member needs {needed / 1e9:.1f} GB.")
+
+
+def check_open_files(pid: int | None) -> Finding:
+    """Compare the limit of open files with what many connections need.
+
+    :param pid: the process of the member; None: one that is started from here
+    """
+    if pid is not None and hasattr(resource, "prlimit"):
+        limit, _ = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    else:
+        _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)  # `wraft run` raises the other.
+    if limit == resource.RLIM_INFINITY or limit >= MIN_FILES:
+        return Finding("files", "The process may open enough files.")
+    return Finding(
+        "files",
+        f"The process may open only {limit} files, and each connection is one.",
+        f"Run `ulimit -n {MIN_FILES}` before `wraft run`, or set LimitNOFILE= in its service file.",
+    )
+
+
+def _existing(directory: Path) -> Path:
+    """Return the directory, or where it will be created."""
+    return next(path for path in (directory, *directory.absolute().parents) if path.is_dir())
