@@ -36,6 +36,7 @@ CLIENT_BUGS = (
         "max(map(_READ_ROUND, leadership.progress.values()), default=leadership.read_round)",
         READS,
         "five-voters",
+        shown_by="test_a_learner_does_not_confirm_a_read",
     ),
     Bug(
         "a reply to an earlier round confirms a later read",

@@ -33,7 +33,7 @@ CLONE_BUGS = (
         "record_start",
         "Step(sequence, restored.term, restored.voted_for, 0, (), incarnation=incarnation)",
         "Step(sequence, restored.term, restored.voted_for, 0, ())",
-        ("restart", "recovering members"),
+        ("restart", "recovering members", "running"),
         "clones",
         shown_by="test_a_start_is_recorded_before_the_transport_knows_it",
     ),

@@ -55,6 +55,13 @@ def test_a_read_waits_until_a_quorum_has_replied_to_its_round() -> None:
     assert acknowledge(member, "b").reads == ()
 
 
+def test_a_learner_does_not_confirm_a_read() -> None:
+    member = leader(Configuration.of("abc", "d"))
+    member.step(READ)
+    assert acknowledge(member, "d").reads == ()
+    assert acknowledge(member, "b").reads == [7]
+
+
 def test_a_reply_to_an_earlier_round_does_not_confirm_a_read() -> None:
     member = leader()
     member.step(READ)
