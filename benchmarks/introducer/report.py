@@ -14,8 +14,8 @@ KERNEL_MEMORY: Final = 3.8 * KIB
 """Bytes of the kernel for a connection: socket, inode, file and epoll entry. From /proc/slabinfo of
 Linux 6.18, which only root can read."""
 WINDOWS: Final = 1_000_000
-PROCESS_CONNECTIONS: Final = 50_000
-"""As many as one process should hold: all of them connect again when it ends."""
+PROCESS_CONNECTIONS: Final = 20_000
+"""As many as one process should hold: they take about half of a core."""
 VISIT: Final = 600
 """Seconds for which a window is open."""
 SIGNALS: Final = 24
