@@ -14,6 +14,7 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId
 from wraft.testing import Profile
 from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.profiles import THRIFTY_DELAY
 from wraft.testing.simulation.world import SimulatedWorld
 
 QUIET = Profile(
@@ -28,7 +29,6 @@ QUIET = Profile(
 )
 """No faults. Messages and writes take half a millisecond each."""
 
-DELAY = QUIET.config.thrifty_delay
 WRITES = 30
 
 Fault = Callable[[SimulatedCluster, NodeId, NodeId], None]
@@ -109,6 +109,6 @@ def test_no_write_is_delayed_much_longer_than_thrifty_delay(fault: str) -> None:
         [list(latencies(seed, FAULTS[fault], thrifty=switch)) for seed in range(10)]
         for switch in (False, True)
     )
-    assert max(map(max, thrifty)) < max(map(max, plain)) + DELAY
-    assert max(map(sum_of_slowest, thrifty)) < max(map(sum_of_slowest, plain)) + 4 * DELAY
-    assert median(map(median, thrifty)) < median(map(median, plain)) + DELAY / 5
+    assert max(map(max, thrifty)) < max(map(max, plain)) + THRIFTY_DELAY
+    assert max(map(sum_of_slowest, thrifty)) < max(map(sum_of_slowest, plain)) + 4 * THRIFTY_DELAY
+    assert median(map(median, thrifty)) < median(map(median, plain)) + THRIFTY_DELAY / 5

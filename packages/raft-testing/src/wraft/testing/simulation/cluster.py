@@ -53,7 +53,7 @@ from wraft.testing.simulation.ledgers import (
 from wraft.testing.simulation.losses import CloneDetection, IntactQuorum
 from wraft.testing.simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
-from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, Profile
+from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, THRIFTY_DELAY, Profile
 from wraft.testing.simulation.schedule import RandomEvents, Schedule, random_delay
 from wraft.testing.simulation.storage import SimulatedStorage
 
@@ -116,7 +116,7 @@ class SimulatedCluster:
         if rng.random() < profile.narrow_limits:
             self.config = replace(self.config, **NARROW_LIMITS)
         if self.events.rng("thrifty").random() < profile.thrifty:
-            self.config = replace(self.config, thrifty_delay=0.005)
+            self.config = replace(self.config, thrifty_delay=THRIFTY_DELAY)
         self._few_sessions = rng.random() < profile.few_sessions
         self._create_members(rng)
 

@@ -35,6 +35,9 @@ CHANGE_TIMEOUT: Final = 2.5
 COMPARE_INTERVAL: Final = 0.15
 """The ``Config.compare_interval`` of a profile in which members compare their states."""
 
+THRIFTY_DELAY: Final = 0.005
+"""The ``Config.thrifty_delay`` of a thrifty cluster."""
+
 NARROW_LIMITS: Final[dict[str, int]] = {
     "max_append_entries": 2,
     "max_append_bytes": 200,
