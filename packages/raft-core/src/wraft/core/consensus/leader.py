@@ -59,19 +59,18 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
         leadership.reconsider = False
         amnesia.finish_own_recovery(raft, leadership)
         changes.reconfigure(raft, leadership)
-        if raft.role is not LEADER:
-            return
-    if leadership.transfer is not None:
+    if leadership.transfer is not None and raft.role is LEADER:
         transfer.advance(raft, leadership, leadership.transfer, heartbeat=heartbeat)
-        if raft.role is not LEADER:
-            return
+    if raft.role is not LEADER:
+        return
     if heartbeat:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
     replication.replicate(raft, leadership, heartbeat=heartbeat)
     if raft.keepers.connected:
         for keeper, upload in keepers.uploads(raft, leadership):
             snapshots.send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
-    reads.confirm(raft, leadership)
+    if leadership.waiting_reads:
+        reads.confirm(raft, leadership)
 
 
 def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:

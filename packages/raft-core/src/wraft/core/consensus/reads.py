@@ -53,8 +53,6 @@ def confirm(raft: RaftState, leadership: Leadership) -> None:
     """At the end of a leader's step: confirm the reads whose round a quorum has acknowledged."""
     leadership.round_starts = False
     waiting = leadership.waiting_reads
-    if not waiting:
-        return
     acknowledged = acknowledged_round(raft, leadership)
     while waiting and waiting[0][0] <= acknowledged:
         _, index, origin, request = waiting.popleft()
