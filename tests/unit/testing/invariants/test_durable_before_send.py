@@ -9,6 +9,7 @@ from wraft.core.wire.messages import (
     RequestVote,
     VoteReply,
 )
+from wraft.core.wire.records import Step
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.persistence import DurableBeforeSend
 
@@ -33,3 +34,12 @@ SENDER = durable("a", 1, 1, term=2, vote="b")
 def test_what_a_message_reports_must_be_durable(to: str, message: Message) -> None:
     with pytest.raises(InvariantViolated, match="only term 2, vote b and entries up to 2"):
         DurableBeforeSend().transmitted(SENDER, to, message)
+
+
+def test_a_late_reply_may_acknowledge_what_a_later_term_has_removed() -> None:
+    sender = durable("a", 1, 1, 1, term=2)
+    sender.add(Step(3, 3, None, 2, ()))
+    DurableBeforeSend().transmitted(sender, "b", AppendReply(2, True, 3))
+    for reply in AppendReply(3, True, 3), AppendReply(2, True, 4):
+        with pytest.raises(InvariantViolated):
+            DurableBeforeSend().transmitted(sender, "b", reply)

@@ -37,8 +37,11 @@ class DurableBeforeSend(Invariant):
         if isinstance(message, AppendEntries | ForwardReply | InstallSnapshot | SnapshotReply):
             holds = message.term <= durable.term
         elif isinstance(message, AppendReply):
+            # A paused member learns late that a write is durable. By then the write of a later
+            # term may have removed the entries, as if the reply had been delayed in the network.
+            last = durable.last_index_ever if message.term < durable.term else durable.last_index
             holds = message.term <= durable.term and (
-                not message.accepted or message.match_index <= durable.last_index
+                not message.accepted or message.match_index <= last
             )
         elif isinstance(message, VoteReply):
             holds = (
