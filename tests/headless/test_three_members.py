@@ -117,7 +117,7 @@ def test_killed_members_return_with_their_data(cluster: Cluster) -> None:
     for member in a, b, c:
         member.start()
     assert (b.run("get", "before"), b.run("get", "after")) == ("1\n", "2\n")
-    assert b.events("MemberRecovering") == [], "a restart is not a clone"
+    assert b.events("MemberRecovering") == [], "a restart loses no records"
 
 
 def test_the_cluster_key_is_in_no_log_or_data_directory(cluster: Cluster) -> None:
