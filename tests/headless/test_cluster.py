@@ -16,7 +16,8 @@ import pytest
 from msgspec import Struct
 
 from tests.headless.processes import open_files
-from wraft.core import InvalidConfig, NoLeader, RaftError, StateMistake
+from wraft.core import InvalidConfig, NoLeader, RaftError
+from wraft.core.errors import StateMistake
 from wraft.node.testing import Cluster, WaitTimedOut
 
 each_transport = pytest.mark.parametrize("transport", ["webrtc", "tcp"])

@@ -165,9 +165,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "wraft snapshot returns before the snapshot is durable",
         "test_a_snapshot_waits_for_the_disk_and_sigterm_does_not",
-        "node/member/requests.py",
-        ".durable_snapshot_index < wanted",
-        ".snapshot_index < wanted",
+        "core/observability/status.py",
+        "        snapshot_index=driver.durable_snapshot_index,\n",
+        "",
     ),
     # Entries that cannot be applied
     Mutant(

@@ -20,7 +20,6 @@ def make_status(**changes: Any) -> Status:
         "last_log_term": 2,
         "durable_index": 8,
         "snapshot_index": 0,
-        "first_log_index": 1,
         "voters": ("a", "b", "c"),
         "outgoing": (),
         "learners": (),

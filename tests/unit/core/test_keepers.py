@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.waiting import eventually
-from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Role
+from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Removed, Role
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -209,7 +209,7 @@ async def test_a_member_learns_from_a_keeper_that_a_forcing_has_removed_it() -> 
     async with people.visit("ann") as ann:
         await people.keep(ann)
     async with people.visit("bob") as bob:
-        await eventually(lambda: bob.status().removed)
+        await eventually(lambda: bob.status().stopped_by(Removed))
         assert vars(bob.state)["items"] == ["first", "second"]
     assert await people.add("eve", "last") == ["first", "last"]
 

@@ -22,7 +22,8 @@ import msgspec
 import pytest
 from msgspec import Struct
 
-from wraft.core import Context, Refused, StateMistake, command
+from wraft.core import Context, Refused, command
+from wraft.core.errors import StateMistake
 from wraft.testing import Replica, check_state
 
 NAMES = ["ann", "ben", "cem", "dan"]

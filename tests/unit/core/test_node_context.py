@@ -9,8 +9,9 @@ import pytest
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
-from wraft.core import MalformedMessage, Node, Refused
+from wraft.core import Node, Refused
 from wraft.core.clients import Proposals
+from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.state_machine import StateMachine
 

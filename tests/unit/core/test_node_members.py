@@ -70,7 +70,7 @@ async def test_a_follower_can_replace_a_member() -> None:
         await eventually(lambda: all(one.status().settled for one in remaining))
         assert all(D in one.status().voters for one in remaining)
         assert all(one.status().tombstones == (removed.node_id,) for one in remaining)
-        await eventually(lambda: removed.status().removed)
+        await eventually(lambda: removed.status().stopped_by(Removed))
         with pytest.raises(Removed):
             await removed.propose(Put("k", "w"))
         assert items(removed) == {"k": "v"}
@@ -96,7 +96,7 @@ async def test_a_member_removed_in_its_absence_stops_when_it_returns() -> None:
             await eventually(lambda: all(D in one.status().learners for one in members))
         await members[1].admin.change_members(remove=[D])
         async with member(D, network=network, storage=storage) as back:
-            await eventually(lambda: back.status().removed)
+            await eventually(lambda: back.status().stopped_by(Removed))
 
 
 async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised() -> None:
@@ -293,7 +293,7 @@ async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
         halted.halt(StorageFailed("its storage was cleared"))
         halted.halt(StorageFailed("another problem"))
         assert halted.status().problem == "its storage was cleared"
-        assert halted.status().storage_failed
+        assert halted.status().stopped_by(StorageFailed)
         with pytest.raises(Stopped):
             await halted.propose(Put("k", "w"))
         remaining = others(members, halted)

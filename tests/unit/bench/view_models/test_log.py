@@ -42,8 +42,6 @@ def test_a_log_without_entries_can_be_drawn() -> None:
     empty = model(last_log_index=0, commit_index=0, applied_index=0, log_terms=())
     assert (empty.newest.first, empty.newest.last, empty.newest.segments) == (1, 1, ())
     assert empty.newest.committed is None
-    after_snapshot = model(
-        last_log_index=500, commit_index=500, snapshot_index=500, first_log_index=501, log_terms=()
-    )
+    after_snapshot = model(last_log_index=500, commit_index=500, snapshot_index=500, log_terms=())
     assert (after_snapshot.whole.first, after_snapshot.whole.last) == (500, 500)
     assert after_snapshot.whole.snapshot == 100

@@ -10,7 +10,7 @@ def facts(text: str) -> dict[str, str]:
 
 def test_the_text_has_the_status_and_only_the_start_of_the_cluster_key() -> None:
     progress = {"b": PeerStatus(7, 8, 1, "replicate")}
-    status = make_status(progress=progress, connected=("b",))
+    status = make_status(progress=progress, connected=("b",), log_terms=((1, 2),))
     assert facts(raw_state(status, "5e55" + "0" * 28)) == {
         "role": "leader",
         "leader": "a",

@@ -132,7 +132,7 @@ def test_a_refused_write_halts_the_member_and_its_step_has_no_other_effect() -> 
     rig.on_send = once
     rig.wait(rig.config.heartbeat_interval)
     assert rig.driver.problem == "the storage refused a write: the disk is full"
-    assert rig.driver.storage_failed
+    assert rig.driver.error_type == "StorageFailed"
     assert rig.driver.deadline == inf
     assert not [message for _, message in rig.sent if isinstance(message, ForwardReply)]
     assert rig.state.items == {}

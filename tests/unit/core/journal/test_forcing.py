@@ -12,14 +12,14 @@ from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured, entry
 from tests.waiting import eventually
-from wraft.core import Context, Node
+from wraft.core import Context, Node, Removed
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
 from wraft.core.journal.forcing import NewCluster, force_new_cluster, has_more_than, log_end, survey
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
-from wraft.core.types import NOOP, Entry, NodeId, Role
+from wraft.core.types import NOOP, Entry, NodeId, Role, generation_of
 from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
 
 D, E = "d" * 16, "e" * 16
@@ -87,7 +87,7 @@ async def test_the_survivor_keeps_its_data_and_new_members_join(
     network = MemoryNetwork()
     async with member(C, storage=storage, network=network) as survivor:
         assert await survivor.propose(Put("k", "w")) == "v"
-        assert (survivor.status().voters, survivor.status().generation) == ((C,), 1)
+        assert (survivor.status().voters, generation_of(survivor.status().term)) == ((C,), 1)
         async with member(D, network=network) as d, member(E, network=network):
             await eventually(lambda: len(survivor.status().voters) == 3)
             await eventually(lambda: items(d) == {"k": "w"})
@@ -196,7 +196,7 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
         await olds[0].propose(Put("k", "old"))
         for old, new in links:
             network.connect(old, new)
-        await eventually(lambda: all(one.status().removed for one in olds))
+        await eventually(lambda: all(one.status().stopped_by(Removed) for one in olds))
         assert await d.propose(Put("k", "newer")) == "new"
         await eventually(lambda: items(survivor) == items(e) == {"k": "newer"})
 

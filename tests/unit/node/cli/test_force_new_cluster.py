@@ -13,6 +13,7 @@ from wraft.cli import main
 from wraft.core import Config, NoLeader
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.types import generation_of
 from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
@@ -85,7 +86,7 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
         transport = MemoryNetwork().transport()
         async with Member(KeyValue(), KEY, transport=transport, data_directory=survivor) as member:
             assert await member.node.propose(Put("k", "w")) == "v"
-            assert member.node.status().generation == 1
+            assert generation_of(member.node.status().term) == 1
 
     asyncio.run(write())
 

@@ -49,7 +49,7 @@ def test_a_complete_cluster_has_its_size_and_a_leader_and_is_reachable(
         ({"leader": None, "voters": ()}, ExitCode.NO_LEADER),
         ({"voters": ("a",), "awaits_voters": True}, ExitCode.NO_LEADER),
         ({"problem": "a bug"}, ExitCode.FAILED),
-        ({"problem": "it was removed", "removed": True}, ExitCode.REMOVED),
+        ({"problem": "it was removed", "error_type": "Removed"}, ExitCode.REMOVED),
     ],
 )
 def test_the_exit_code_says_how_the_cluster_is(changes: dict[str, Any], code: ExitCode) -> None:

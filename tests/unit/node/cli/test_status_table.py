@@ -3,8 +3,8 @@
 from typing import Any
 
 from tests.unit.statuses import make_status
-from wraft.core import PeerStatus
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
+from wraft.core.observability.status import PeerStatus
 from wraft.node.cli.status import format_report
 from wraft.node.member.requests import Report
 from wraft.transport.common import PeerState, PeerStats
@@ -54,11 +54,9 @@ def test_changes_and_problems_are_shown() -> None:
             "outgoing": ("a", "d"),
             "learners": ("e",),
             "settled": False,
-            "transfer": "b",
             "problem": "the disk is full",
             "snapshot_index": 5,
             "term": 2**32 + 1,
-            "generation": 1,
             "incompatible": {"c": "it has version 9"},
         },
         introducers=(IntroducerStatus("ws://i/v1", IntroducerState.LOST, "It cannot be reached."),),
@@ -67,7 +65,6 @@ def test_changes_and_problems_are_shown() -> None:
         "up to 5",
         "generation 1",
         "the disk is full",
-        "to b",
         "changing",
         "It cannot be reached.",
         "c: it has version 9",

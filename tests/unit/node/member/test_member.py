@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from wraft.core import CLOSED, Config, InvalidConfig, InvalidState, Node
+from wraft.core import Config, InvalidConfig, InvalidState, Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from wraft.core.types import name_of
+from wraft.core.types import CLOSED, name_of
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until

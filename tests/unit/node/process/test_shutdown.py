@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core import Superseded
 from wraft.core.observability import events
 from wraft.node.errors import ExitCode
 from wraft.node.process.member_process import Shutdown
@@ -20,8 +19,8 @@ from wraft.node.process.member_process import Shutdown
     "changes, code",
     [
         ({"problem": "the disk is full"}, ExitCode.FAILED),
-        ({"problem": "this member was removed", "removed": True}, ExitCode.REMOVED),
-        ({"problem": str(Superseded())}, ExitCode.SUPERSEDED),
+        ({"problem": "this member was removed", "error_type": "Removed"}, ExitCode.REMOVED),
+        ({"problem": "a clone", "error_type": "Superseded"}, ExitCode.SUPERSEDED),
     ],
 )
 async def test_the_process_ends_when_the_member_stops_by_itself(
@@ -48,7 +47,7 @@ async def test_a_requested_stop_is_not_an_error(caplog: pytest.LogCaptureFixture
 
 async def test_the_process_goes_on_if_the_disk_refused_a_write() -> None:
     shutdown = Shutdown()
-    shutdown.on_status(make_status(problem="the disk is full", storage_failed=True))
+    shutdown.on_status(make_status(problem="the disk is full", error_type="StorageFailed"))
     assert shutdown.exit_code is ExitCode.FAILED
     assert shutdown.restart()
     assert (shutdown.requested.is_set(), shutdown.exit_code) == (False, ExitCode.DONE)
@@ -61,7 +60,7 @@ async def test_a_signal_ends_a_process_whose_disk_is_full() -> None:
     shutdown = Shutdown()
     interrupt = signal.getsignal(signal.SIGINT)
     shutdown.handle_signals()
-    shutdown.on_status(make_status(problem="the disk is full", storage_failed=True))
+    shutdown.on_status(make_status(problem="the disk is full", error_type="StorageFailed"))
     signal.raise_signal(signal.SIGTERM)
     while signal.getsignal(signal.SIGTERM) is not signal.SIG_DFL:  # noqa: ASYNC110  no event
         await asyncio.sleep(0)

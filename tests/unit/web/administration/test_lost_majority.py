@@ -38,7 +38,7 @@ def alone() -> Status:
         ({"node_id": "x", "connected": ("b",)}, False),  # this window is no member
         ({"voters": (), "connected": ()}, False),
         ({"connected": (), "problem": "its storage is full"}, False),
-        ({"connected": (), "removed": True}, False),
+        ({"connected": (), "problem": "removed"}, False),
         ({"connected": (), "leader": "b"}, False),
     ],
 )

@@ -3,7 +3,8 @@
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core import PeerLogSummary, Status
+from wraft.core import Status
+from wraft.core.observability.status import PeerLogSummary
 from wraft.web.administration.lost_majority import (
     describe_offer,
     member_logs,

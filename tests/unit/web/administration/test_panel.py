@@ -11,7 +11,8 @@ import pytest
 
 from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
-from wraft.core import PeerStatus, Status
+from wraft.core import Status
+from wraft.core.observability.status import PeerStatus
 from wraft.web.administration.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web.administration.panel import (
     STORAGE_INTERVAL,
@@ -122,7 +123,10 @@ async def test_a_new_cluster_is_offered_and_needs_a_confirmation(
     [
         ({}, "Enough devices are back: nothing was changed."),
         # Another window has forced a new cluster, which removed this member.
-        ({"leader": None, "removed": True, "problem": "removed"}, "This device has stopped"),
+        (
+            {"leader": None, "error_type": "Removed", "problem": "removed"},
+            "This device has stopped",
+        ),
     ],
 )
 async def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
@@ -140,7 +144,7 @@ async def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
 
 
 async def test_a_removed_member_can_join_again(html: FakePage) -> None:
-    window = Window(html, make_status(leader=None, removed=True, problem="it was removed"))
+    window = Window(html, make_status(leader=None, error_type="Removed", problem="it was removed"))
     for answer in "cancel", "confirm":
         html.click("rejoin")
         assert window.restarts == []

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core import Comparison, Mismatch
+from wraft.core.driver.corruption import Comparison, Mismatch
 from wraft.core.errors import Superseded
 from wraft.core.observability.status import PeerStatus
 from wraft.web.notices.saving import describe_saving, stopped_notice
@@ -104,7 +104,7 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     ),
     ({"state_problem": "It is too new."}, "halted", "This page is out of date. Reload it."),
     ({"problem": "No disk."}, "halted", "This device has stopped. It saves no more changes."),
-    ({"removed": True}, "halted", "This device was removed. It gets no more changes."),
+    ({"error_type": "Removed"}, "halted", "This device was removed. It gets no more changes."),
 ]
 
 
@@ -155,11 +155,13 @@ def test_no_sentence_claims_more_than_the_status_says() -> None:
 
 def test_a_device_that_has_stopped_says_why_and_what_to_do() -> None:
     assert stopped_notice(make_status()) == ""
-    assert stopped_notice(make_status(problem="It was removed.", removed=True)) == ""
+    assert stopped_notice(make_status(problem="It was removed.", error_type="Removed")) == ""
     assert stopped_notice(make_status(problem="The disk is full.")) == (
         "This device has stopped: The disk is full. The other devices have everything that was "
         "saved. Reload the page to go on."
     )
     notice = stopped_notice(make_status(problem="Delete something, then reload."))
     assert notice.lower().count("reload") == 1
-    assert "incarnation" not in stopped_notice(make_status(problem=str(Superseded())))
+    assert "incarnation" not in stopped_notice(
+        make_status(problem=str(Superseded()), error_type="Superseded")
+    )

@@ -11,7 +11,8 @@ import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
-from wraft.core import CLOSED, Admin, Stopped
+from wraft.core import Admin, Stopped
+from wraft.core.types import CLOSED
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web.administration import lost_majority

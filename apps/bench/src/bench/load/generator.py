@@ -27,7 +27,6 @@ from bench.plan import MAX_OUTSTANDING, Plan
 from bench.state import KEYS, BenchState, Put, value_length
 from wraft.core import (
     CommandFailed,
-    InvariantBroken,
     NoLeader,
     Overloaded,
     RaftError,
@@ -36,6 +35,7 @@ from wraft.core import (
     StorageFailed,
     TooLarge,
 )
+from wraft.core.errors import InvariantBroken
 
 SLICE: Final = 0.016
 """Seconds of starting operations before the event loop gets a turn: one frame of the page."""

@@ -15,9 +15,7 @@ from wraft.core.errors import (
     Diverged,
     InvalidConfig,
     InvalidState,
-    InvariantBroken,
     JournalDamaged,
-    MalformedMessage,
     NoLeader,
     OperationRefused,
     OutcomeUnknown,
@@ -27,7 +25,6 @@ from wraft.core.errors import (
     Refused,
     Removed,
     StateFailed,
-    StateMistake,
     Stopped,
     StorageError,
     StorageFailed,
@@ -40,36 +37,27 @@ from wraft.core.errors import (
     WrongJournal,
 )
 from wraft.core.interfaces import (
-    ApplyState,
-    BoundedStorage,
     ComparedState,
-    ContextState,
-    FencingTransport,
     ForcedState,
     Journal,
-    ManyTimersState,
-    QueueStorage,
-    SelectiveTransport,
     SizedState,
     SnapshotState,
     State,
     Storage,
-    TearingStorage,
     TimedState,
     Transport,
     VersionedState,
 )
 from wraft.core.state_machine.commands import Call, command
-from wraft.core.types import CLOSED, NodeId, Role, generation_of, is_keeper, name_of
+from wraft.core.types import NodeId, Role, is_keeper, name_of
 
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
-    from wraft.core.driver.corruption import Comparison, CorruptState, Mismatch
+    from wraft.core.driver.corruption import CorruptState
     from wraft.core.driver.durable_queue import QueuedCommand
-    from wraft.core.driver.quota import QuotaUsage
     from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import BlockingNode, Node
-    from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
+    from wraft.core.observability.status import Status
     from wraft.core.viewer import Viewer
     from wraft.core.wire.decoding import MsgpackDecoder
 else:
@@ -81,7 +69,6 @@ else:
         "driver.durable_queue",
         "driver.corruption",
         "journal.startup",
-        "wire.codec",
         "viewer",
     )
 
@@ -95,32 +82,22 @@ else:
 
 
 __all__ = [
-    "CLOSED",
     "PROCESS",
     "Admin",
-    "ApplyState",
     "BlockingNode",
-    "BoundedStorage",
     "Call",
     "ClusterVersionTooLow",
     "CommandFailed",
     "ComparedState",
-    "Comparison",
     "Config",
     "Context",
-    "ContextState",
     "CorruptState",
     "Diverged",
-    "FencingTransport",
     "ForcedState",
     "InvalidConfig",
     "InvalidState",
-    "InvariantBroken",
     "Journal",
     "JournalDamaged",
-    "MalformedMessage",
-    "ManyTimersState",
-    "Mismatch",
     "MsgpackDecoder",
     "NoLeader",
     "Node",
@@ -128,22 +105,16 @@ __all__ = [
     "OperationRefused",
     "OutcomeUnknown",
     "Overloaded",
-    "PeerLogSummary",
-    "PeerStatus",
-    "QueueStorage",
     "QueuedCommand",
     "QuotaExceeded",
-    "QuotaUsage",
     "RaftError",
     "Refused",
     "Removed",
     "Role",
-    "SelectiveTransport",
     "SizedState",
     "SnapshotState",
     "State",
     "StateFailed",
-    "StateMistake",
     "Status",
     "Stopped",
     "Storage",
@@ -152,7 +123,6 @@ __all__ = [
     "StorageFull",
     "StorageInUse",
     "Superseded",
-    "TearingStorage",
     "TimedState",
     "TooLarge",
     "Transport",
@@ -162,7 +132,6 @@ __all__ = [
     "WrongApp",
     "WrongJournal",
     "command",
-    "generation_of",
     "is_keeper",
     "name_of",
     "prepare_bootstrap",

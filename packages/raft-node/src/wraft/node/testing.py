@@ -21,21 +21,10 @@ from typing import Any, Final, Generic, Literal, Self, TypeAlias
 
 import msgspec
 
-from wraft.core import (
-    Config,
-    InvalidConfig,
-    Node,
-    NodeId,
-    NoLeader,
-    Role,
-    SelectiveTransport,
-    State,
-    StateMistake,
-    Status,
-    Transport,
-)
+from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status, Transport
 from wraft.core.checks import check_number, check_type
-from wraft.core.interfaces import Command, Result
+from wraft.core.errors import StateMistake
+from wraft.core.interfaces import Command, Result, SelectiveTransport
 from wraft.core.mistakes import StateChecks
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member

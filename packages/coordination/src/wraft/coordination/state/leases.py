@@ -128,7 +128,7 @@ class Leases(Struct, dict=True):
         return {(number, lease.renewals): lease.ttl for number, lease in self.by_number.items()}
 
     def changed_timers(self) -> dict[Timer, float | None] | None:
-        """See `wraft.core.ManyTimersState`."""
+        """See `wraft.core.interfaces.ManyTimersState`."""
         changed, self._changed = self._changed, {}
         return changed
 

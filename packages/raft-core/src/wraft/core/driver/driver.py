@@ -119,12 +119,40 @@ class Driver:
 
     # For speed, as in ``RaftState``.
     __slots__ = (
-        "_compaction", "_config", "_has_stepped", "_inbox", "_journal", "_last_leader",
-        "_log_clock", "_machine", "_needed_peers", "_now", "_on_needed_peers", "_outbox",
-        "_proposals", "_pumped", "_pumping", "_queue", "_reads", "_timers", "_unreported_write",
-        "audit", "clients", "clock", "corruption", "datagrams", "deadline", "dropped",
-        "durable_snapshot_index", "operations", "peer_headers", "problem", "quota", "raft",
-        "state_copies", "storage_failed",
+        "_compaction",
+        "_config",
+        "_has_stepped",
+        "_inbox",
+        "_journal",
+        "_last_leader",
+        "_log_clock",
+        "_machine",
+        "_needed_peers",
+        "_now",
+        "_on_needed_peers",
+        "_outbox",
+        "_proposals",
+        "_pumped",
+        "_pumping",
+        "_queue",
+        "_reads",
+        "_timers",
+        "_unreported_write",
+        "audit",
+        "clients",
+        "clock",
+        "corruption",
+        "datagrams",
+        "deadline",
+        "dropped",
+        "durable_snapshot_index",
+        "error_type",
+        "operations",
+        "peer_headers",
+        "problem",
+        "quota",
+        "raft",
+        "state_copies",
     )  # fmt: skip
 
     def __init__(
@@ -147,8 +175,8 @@ class Driver:
         """Call ``tick`` no later than this."""
         self.problem: str | None = None
         """Why this member has stopped; None while it runs."""
-        self.storage_failed = False
-        """True: this is why the member has stopped."""
+        self.error_type = ""
+        """The class of the error that has stopped it."""
         self._pumping = False
         self.audit = Audit(raft)
         self.dropped = DroppedMessages()
@@ -536,7 +564,7 @@ class Driver:
         if self.problem is not None:
             return
         self.problem = str(error)
-        self.storage_failed = isinstance(error, StorageFailed)
+        self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
         self._outbox.waiting_for_disk.clear()

@@ -14,7 +14,8 @@ from wraft.core.driver.corruption import Comparison
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.driver.quota import QuotaUsage
-from wraft.core.types import Index, NodeId, Role, Term, generation_of, is_keeper
+from wraft.core.errors import RaftError
+from wraft.core.types import Index, NodeId, Role, Term, is_keeper
 
 
 class PeerStatus(Struct, frozen=True):
@@ -56,9 +57,7 @@ class Status(Struct, frozen=True, kw_only=True):
     durable_index: Index
     """All entries up to here are durable on this member."""
     snapshot_index: Index
-    """The last entry in the latest snapshot; 0: there is none."""
-    first_log_index: Index
-    """Earlier entries are only in the snapshot."""
+    """The last entry in the latest durable snapshot; 0: there is none."""
     voters: tuple[NodeId, ...]
     outgoing: tuple[NodeId, ...]
     """The old voters, while the voters change (joint consensus)."""
@@ -74,20 +73,14 @@ class Status(Struct, frozen=True, kw_only=True):
     """Why this member has stopped; None while it runs."""
     progress: dict[NodeId, PeerStatus]
     """For each follower. Only the leader has it."""
-    demoted: tuple[NodeId, ...] = ()
-    """The outgoing voters that become learners."""
+    error_type: str = ""
+    """The class of the error that ``problem`` describes; see ``stopped_by``."""
     tombstones: tuple[NodeId, ...] = ()
     """Removed members. They can never return with the same id."""
     configuration_index: Index = 0
     """The entry of the configuration in force."""
     settled: bool = True
     """Whether the configuration is committed and no change is under way."""
-    removed: bool = False
-    """Whether this member was removed from the cluster."""
-    transfer: NodeId | None = None
-    """The member to which this leader transfers its leadership."""
-    generation: int = 0
-    """How often the cluster was recovered from one survivor (``journal.forcing``)."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers of another version. The text says which member to update."""
     recovering: bool = False
@@ -128,15 +121,10 @@ class Status(Struct, frozen=True, kw_only=True):
     voter_priorities: dict[NodeId, int] = {}
     """The ``Config.voter_priority`` of this member, and of each peer that has said it: 2 for a
     process, 1 for a browser window, 0 for a phone on battery."""
-    storage_failed: bool = False
-    """This member has stopped because its storage refused a write. It can be started again as soon
-    as the storage takes writes."""
     quota: QuotaUsage = QuotaUsage()
     """How large the state is, and how large it may become."""
     compaction_problem: str | None = None
     """Why this member could not take its latest snapshot. Its log grows until it can."""
-    durable_snapshot_index: Index = 0
-    """``snapshot_index``, as soon as that snapshot is durable."""
     awaits_voters: bool = False
     """The cluster is new or forced, and commands wait until it has more than one voter."""
     comparison: Comparison = Comparison()
@@ -148,6 +136,15 @@ class Status(Struct, frozen=True, kw_only=True):
     def keepers(self) -> tuple[NodeId, ...]:
         """The voters if they are keepers, otherwise none (``Admin.set_keepers``)."""
         return tuple(filter(is_keeper, self.voters))
+
+    @property
+    def first_log_index(self) -> Index:
+        """The first entry in the log. Earlier ones are only in the snapshot."""
+        return self.log_terms[0][0] if self.log_terms else self.last_log_index + 1
+
+    def stopped_by(self, kind: type[RaftError]) -> bool:
+        """Whether an error of exactly this class, such as ``Removed``, has stopped the member."""
+        return self.error_type == kind.__name__
 
 
 def status_of_member(driver: Driver) -> Status:
@@ -161,10 +158,10 @@ def status_of_member(driver: Driver) -> Status:
         comparison=driver.corruption.comparison(),
         closed=driver.audit.configuration.is_closed,
         stuck_entry=driver.stuck_entry,
-        storage_failed=driver.storage_failed,
+        error_type=driver.error_type,
         quota=driver.quota.usage(),
         compaction_problem=driver.compaction_problem,
-        durable_snapshot_index=driver.durable_snapshot_index,
+        snapshot_index=driver.durable_snapshot_index,
     )
 
 
@@ -175,7 +172,6 @@ def status_of(raft: Raft, problem: str | None) -> Status:
     """
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if problem is None else raft.connected
-    transfer = None if raft.leadership is None else raft.leadership.transfer
     recovering_members, lagging = known_recovering(raft), lagging_members(raft)
     return Status(
         node_id=raft.node_id,
@@ -189,17 +185,13 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         last_log_term=raft.log.last_term,
         durable_index=raft.durable_index,
         snapshot_index=0 if raft.snapshot is None else raft.snapshot.index,
-        first_log_index=raft.log.first_index,
         voters=configuration.voters,
         outgoing=configuration.outgoing,
-        demoted=configuration.demoted,
         learners=configuration.learners,
         tombstones=configuration.tombstones,
         configuration_index=raft.configuration_index,
         settled=not configuration.is_joint and raft.commit_index >= raft.configuration_index,
         target_size=configuration.target_size or raft.config.target_size,
-        removed=raft.removed,
-        generation=generation_of(raft.term),
         cluster=own_header(raft).cluster_id,
         awaits_voters=awaits_voters(raft),
         peers_in_cluster=peers_in_cluster(raft),
@@ -208,7 +200,6 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         state_versions=members_versions(raft),
         outdated_members=tuple(sorted(outdated_members(raft))),
         voter_priorities=_voter_priorities(raft),
-        transfer=None if transfer is None else transfer.target,
         connected=tuple(sorted(raft.connected)),
         fault_tolerance=_fault_tolerance(raft, alive - recovering_members - lagging),
         lagging_members=tuple(sorted(lagging)),

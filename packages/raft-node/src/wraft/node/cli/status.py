@@ -9,9 +9,10 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from wraft.core import NodeId, Role, Status, is_keeper
+from wraft.core import NodeId, Removed, Role, Status, is_keeper
 from wraft.core.checks import printable
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
+from wraft.core.types import generation_of
 from wraft.node.cli.subcommand import (
     add_member_options,
     add_request_options,
@@ -79,7 +80,7 @@ def _keeper_problems(report: Report) -> list[str]:
 def exit_code_of_status(status: Status) -> ExitCode:
     """Return `DONE` if the cluster is complete, and otherwise how bad it is."""
     if status.problem is not None:
-        return ExitCode.REMOVED if status.removed else ExitCode.FAILED
+        return ExitCode.REMOVED if status.stopped_by(Removed) else ExitCode.FAILED
     if status.leader is None or describe_fault_tolerance(status).level is Level.HALTED:
         return ExitCode.NO_LEADER
     return ExitCode.DONE if is_complete(status) else ExitCode.DEGRADED
@@ -181,8 +182,6 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         facts.append(("outdated", f"answers no reads: {status.state_problem}"))
     if any(status.state_versions.values()):
         facts.append(("versions", _versions(status)))
-    if status.transfer is not None:
-        facts.append(("transfer", f"to {status.transfer}"))
     if not status.settled:
         facts.append(("members", "changing"))
     return facts
@@ -235,7 +234,8 @@ def _entries(status: Status) -> str:
 
 
 def _term(status: Status) -> str:
-    return str(status.term) + (f", generation {status.generation}" if status.generation else "")
+    generation = generation_of(status.term)
+    return str(status.term) + (f", generation {generation}" if generation else "")
 
 
 def _introducer(one: IntroducerStatus) -> str:

@@ -17,11 +17,11 @@ from wraft.core import (
     OperationRefused,
     OutcomeUnknown,
     RaftError,
-    SelectiveTransport,
     Status,
     Transport,
     is_keeper,
 )
+from wraft.core.interfaces import SelectiveTransport
 from wraft.node.member.network import (
     IntroducerTransport,
     TransportWithStats,

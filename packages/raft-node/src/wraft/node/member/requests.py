@@ -300,7 +300,7 @@ class TakeSnapshot(Request[int], frozen=True):
         node.admin.take_snapshot()
         try:
             async with asyncio.timeout(self.timeout):
-                while (status := node.status()).durable_snapshot_index < wanted:
+                while (status := node.status()).snapshot_index < wanted:
                     if status.problem is not None:
                         raise Stopped(status.problem)
                     await asyncio.sleep(_POLL_INTERVAL)
@@ -308,7 +308,7 @@ class TakeSnapshot(Request[int], frozen=True):
             raise NodeError(
                 f"no snapshot was stored within {self.timeout:g} s: see the member's log"
             ) from None
-        return status.durable_snapshot_index
+        return status.snapshot_index
 
 
 # --- tokens ---------------------------------------------------------------------------------------

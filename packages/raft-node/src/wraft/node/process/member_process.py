@@ -16,7 +16,7 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core import Config, State, Status, Superseded, name_of
+from wraft.core import Config, Removed, State, Status, StorageFailed, Superseded, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import WAITS_FOR_DISK, DataDirectoryRefused, ExitCode, RequestFailed
@@ -221,12 +221,12 @@ class Shutdown:
             _log.error("%s", skip_advice(status.stuck_entry), extra={"fields": fields})
         self._stuck_entry = status.stuck_entry
         if status.problem is not None and not self.requested.is_set():
-            if status.problem == str(Superseded()):
+            if status.stopped_by(Superseded):
                 self.exit_code = ExitCode.SUPERSEDED
             else:
-                is_out = status.removed or status.closed
+                is_out = status.stopped_by(Removed) or status.closed
                 self.exit_code = ExitCode.REMOVED if is_out else ExitCode.FAILED
-                self._storage_failed = status.storage_failed
+                self._storage_failed = status.stopped_by(StorageFailed)
             self.requested.set()
 
 

@@ -473,7 +473,7 @@ class SimulatedCluster:
         member = self.members[name]
         driver = member.driver
         assert driver is not None
-        if member.undetected_clone and driver.problem == str(Superseded()):
+        if member.undetected_clone and driver.error_type == Superseded.__name__:
             self._replace_clone(name)
         elif driver.problem is not None and not member.may_stop(driver.problem):
             violation = InvariantViolated("running", f"{name}: {driver.problem}")

@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import generation_of, is_keeper
+from wraft.core import is_keeper
+from wraft.core.types import generation_of
 from wraft.web import html as h
 from wraft.web.administration.membership import title_of
 from wraft.web.page.messages import Question
@@ -104,7 +105,7 @@ def is_member(status: Status, node_id: str) -> bool:
 
 def _seeks_leader(status: Status) -> bool:
     """This node runs, and knows neither a leader nor that the cluster is closed."""
-    runs = status.problem is None and not status.removed and not status.closed
+    runs = status.problem is None and not status.closed
     return runs and status.leader is None
 
 

@@ -21,7 +21,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec import Struct
 
-from wraft.core import CLOSED, NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
+from wraft.core import NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
+from wraft.core.types import CLOSED
 from wraft.storage.localstorage import lock_member
 from wraft.transport.common.cluster_key import new_key
 from wraft.web import html as h

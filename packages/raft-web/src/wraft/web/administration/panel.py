@@ -8,6 +8,7 @@ from enum import Enum, auto
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from wraft.core import Removed
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.transport.common.cluster_key import Durability
@@ -157,7 +158,7 @@ class AdministrationPanel:
             _SPLIT.format(noun=document.settings.noun),
             button("Switch this device…", "switch-version", self._ask_to_switch),
         )
-        removed = status.removed and banner(
+        removed = status.stopped_by(Removed) and banner(
             "removed", _REMOVED, button("Join again", "rejoin", self._rejoin), kind="halted"
         )
         warning = storage_warning(document.storage_manager.estimate, local_space=self._local_space)
@@ -257,7 +258,7 @@ class AdministrationPanel:
         status = self._node.status()
         if needs_new_cluster(status):
             self._restart(AfterStop.FORCE_NEW_CLUSTER)
-        elif status.problem is not None or status.removed:  # the status line says why
+        elif status.problem is not None:  # the status line says why
             self._note("This device has stopped: nothing was changed.")
         else:
             self._note("Enough devices are back: nothing was changed.")

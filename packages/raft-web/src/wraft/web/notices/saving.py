@@ -9,17 +9,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import PROCESS, Role, Superseded, is_keeper
+from wraft.core import PROCESS, Diverged, Removed, Role, Superseded, is_keeper
 from wraft.core.observability.fault_tolerance import Level
 
 if TYPE_CHECKING:
     from wraft.core import Status
 
-_PLAIN_REASONS: Final = {
-    str(Superseded()): "a copy of it was used in another place",
-}
-"""What to say instead of the core's texts."""
 
+_CLONED: Final = "a copy of it was used in another place"
 _DIVERGED: Final = (
     "The server has lost changes that this device has, and the others went on without them. To "
     "keep them, save this version as a file under “Details”. Then delete the copy in this browser, "
@@ -86,7 +83,7 @@ SENTENCES: Final = (
     ),
     Row(
         "removed",
-        lambda now: now.status.removed,
+        lambda now: now.status.stopped_by(Removed),
         Saving(Level.HALTED, "This device was removed.", "It gets no more changes."),
     ),
     Row(
@@ -291,11 +288,11 @@ def _members(status: Status) -> set[str]:
 
 def stopped_notice(status: Status) -> str:
     """Why this device has stopped; "" if it runs, or was removed: a banner says that."""
-    if status.problem is None or status.removed:
+    if status.problem is None or status.stopped_by(Removed):
         return ""
-    if "has another history" in status.problem:
+    if status.stopped_by(Diverged):
         return _DIVERGED
-    why = _PLAIN_REASONS.get(status.problem, status.problem).rstrip(".")
+    why = _CLONED if status.stopped_by(Superseded) else status.problem.rstrip(".")
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
     advice = "" if "reload" in why.lower() else " Reload the page to go on."
     return f"This device has stopped: {why}.{others}{advice}"

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import FencingTransport, SelectiveTransport
+from wraft.core.interfaces import FencingTransport, SelectiveTransport
 from wraft.web.app import Link
 
 if TYPE_CHECKING:

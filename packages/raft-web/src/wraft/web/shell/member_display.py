@@ -7,6 +7,7 @@ import time
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from wraft.core import Removed
 from wraft.web import html as h
 from wraft.web.administration.panel import status_rows
 from wraft.web.notices.connection import VersionNotices
@@ -200,7 +201,7 @@ class MemberDisplay:
         whole = f"{saving.sentence} {saving.advice}".strip()
         problem = (
             self.new_link.notice(status)
-            or (whole if status.removed else "")
+            or (whole if status.stopped_by(Removed) else "")
             or stopped_notice(status)
             or outdated_notice(status)
             or self._keeper_notice(status)
@@ -266,7 +267,7 @@ class MemberDisplay:
 
     def _banners(self, status: Status, problem: str) -> h.Child:
         notice = stopped_notice(status) or outdated_notice(status) or mismatch_notice(status)
-        waits = status.leader is None and status.problem is None and not status.removed
+        waits = status.leader is None and status.problem is None
         why = h.a("Why?", href="../check/", target="_blank", data_testid="why")
         connection = h.div(
             h.span(problem if waits else "", role="status", data_testid="connection-problem"),

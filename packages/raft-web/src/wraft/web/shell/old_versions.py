@@ -85,7 +85,7 @@ class OldVersions:
         def on_status(status: Status) -> None:
             nonlocal was_unreadable
             # The journal of a clone never starts again. If its state is not kept, the user decides.
-            if status.problem == str(Superseded()) and self.keep(node.state, "cloned"):
+            if status.stopped_by(Superseded) and self.keep(node.state, "cloned"):
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state_problem is not None and not status.applied_index

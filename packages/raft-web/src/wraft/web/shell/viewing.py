@@ -157,7 +157,6 @@ class ViewerRoom(BaseRoom):
             last_log_term=term,
             durable_index=0,
             snapshot_index=0,
-            first_log_index=index + 1,
             voters=(),
             outgoing=(),
             learners=(),

@@ -16,12 +16,12 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from wraft.core import Viewer, generation_of
+from wraft.core import Viewer
 from wraft.core.consensus import log
 from wraft.core.consensus.log import IncomingSnapshot
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.types import CONFIGURATION, Entry, Index, Term
+from wraft.core.types import CONFIGURATION, Entry, Index, Term, generation_of
 from wraft.core.wire.codec import decode_any_message, decode_header
 from wraft.core.wire.messages import FetchReply, InstallSnapshot
 from wraft.transport.common import retry_delay
