@@ -7,20 +7,14 @@ import asyncio
 import socket
 import struct
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import suppress
 from random import Random
 from typing import Final
 
-from wraft.transport.webrtc import IntroducerState
-from wraft.transport.webrtc.signalling.client import (
-    Action,
-    CloseSocket,
-    IntroducerClient,
-    OpenSocket,
-    SendText,
-    StateChanged,
-)
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState, TransportEvent
+from wraft.transport.webrtc.signalling.client import IntroducerClient
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _ROOM: Final = 3
 """Members in a room."""
@@ -47,54 +41,44 @@ class Member:
         self._port = port
         self._on_joined = on_joined
         self._loop = asyncio.get_running_loop()
-        self._socket: _WebSocket | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._wakes_at: float | None = None
         member = f"{number:016x}"
         self._client = IntroducerClient(
+            f"ws://127.0.0.1:{port}/v1",
             member,
             f"{number // _ROOM:064x}",
+            open_socket=self._open_socket,
+            clock=time.monotonic,
             rng=Random(number),
+            emit=self._on_event,
+            on_frame=lambda _client, _frame: None,
+            on_disconnected=lambda _client: None,
+            schedule=self._schedule,
         )
 
     def start(self) -> None:
         """Begin to connect."""
-        self._execute(self._client.start(time.monotonic()))
+        self._client.connect()
+        self._schedule()
 
     def stop(self) -> None:
-        """End without a word."""
-        if self._timer is not None:
-            self._timer.cancel()
-        self._close()
+        """Leave the room."""
+        self._client.leave()
+        self._schedule()
 
-    def on_opened(self, websocket: "_WebSocket") -> None:
-        if websocket is self._socket:
-            self._execute(self._client.on_opened())
+    def _open_socket(self, _address: str, owner: SocketOwner) -> "_WebSocket":
+        self.attempts += 1
+        return _WebSocket(owner, self._number // _ROOM, self._port)
 
-    def on_received(self, websocket: "_WebSocket", text: str) -> None:
-        if websocket is self._socket:
-            self._execute(self._client.on_received(time.monotonic(), text))
-            if text.startswith('{"type":"welcome"'):
+    def _on_event(self, event: TransportEvent) -> None:
+        match event:
+            case IntroducerChanged(state=IntroducerState.JOINED):
                 self._on_joined()
+            case IntroducerChanged(state=IntroducerState.CONNECTING):
+                self.losses += 1
 
-    def on_closed(self, websocket: "_WebSocket") -> None:
-        if websocket is self._socket:
-            self._execute(self._client.on_closed(time.monotonic()))
-
-    def _execute(self, actions: Iterable[Action]) -> None:
-        for action in actions:
-            match action:
-                case OpenSocket():
-                    self._close()
-                    self.attempts += 1
-                    self._socket = _WebSocket(self, self._number // _ROOM, self._port)
-                case SendText(text):
-                    if self._socket is not None:
-                        self._socket.send(_TEXT, text.encode())
-                case CloseSocket():
-                    self._close()
-                case StateChanged(IntroducerState.CONNECTING):
-                    self.losses += 1
+    def _schedule(self) -> None:
         if self._client.deadline != self._wakes_at:
             self._wakes_at = self._client.deadline
             if self._timer is not None:
@@ -103,19 +87,15 @@ class Member:
                 self._timer = self._loop.call_at(self._wakes_at, self._tick)
 
     def _tick(self) -> None:
-        self._execute(self._client.tick(time.monotonic()))
-
-    def _close(self) -> None:
-        if self._socket is not None:
-            self._socket.close()
-            self._socket = None
+        self._client.tick(time.monotonic())
+        self._schedule()
 
 
 class _WebSocket:
     """A WebSocket without checks and tasks, so that the clients take little time of the servers."""
 
-    def __init__(self, member: Member, room: int, port: int) -> None:
-        self._member = member
+    def __init__(self, owner: SocketOwner, room: int, port: int) -> None:
+        self._owner = owner
         self._request = _REQUEST % room
         self._loop = asyncio.get_running_loop()
         self._buffer = b""
@@ -126,7 +106,10 @@ class _WebSocket:
         self._loop.add_writer(connecting.fileno(), self._on_connected, connecting)
         self._socket: socket.socket | None = connecting
 
-    def send(self, kind: int, payload: bytes) -> None:
+    def send(self, text: str) -> None:
+        self._send(_TEXT, text.encode())
+
+    def _send(self, kind: int, payload: bytes) -> None:
         size = len(payload)
         long = size >= 126
         head = struct.pack("!BBH", kind, 0xFE, size) if long else bytes([kind, 0x80 | size])
@@ -136,12 +119,12 @@ class _WebSocket:
 
     def close(self) -> None:
         if self._is_open:
-            self.send(_CLOSE, b"")
+            self._send(_CLOSE, b"")
         self._drop()
 
     def _fail(self) -> None:
         self._drop()
-        self._loop.call_soon(self._member.on_closed, self)
+        self._owner.on_closed()
 
     def _on_connected(self, connected: socket.socket) -> None:
         self._loop.remove_writer(connected.fileno())
@@ -164,16 +147,15 @@ class _WebSocket:
             if not end or not head.startswith(b"HTTP/1.1 101"):
                 return
             self._is_open, self._buffer = True, rest
-            self._member.on_opened(self)
-        while (frame := self._take_frame()) is not None:
+            self._owner.on_opened()
+        while self._socket is not None and (frame := self._take_frame()) is not None:
             kind, payload = frame
             if kind == _TEXT:
-                self._member.on_received(self, payload.decode())
+                self._owner.on_received(payload.decode())
             elif kind == _PING:
-                self.send(_PONG, payload)
-        if not data:
-            self._drop()
-            self._member.on_closed(self)
+                self._send(_PONG, payload)
+        if not data and self._socket is not None:
+            self._fail()
 
     def _drop(self) -> None:
         if self._socket is not None:

@@ -1,17 +1,20 @@
 """What members say on their links, and through the introducer: both sides speak it as before."""
 
 import json
-from random import Random
 from typing import Any
 
 import msgspec
 
 from tests.compatibility.kept import kept
+from tests.unit.transport.webrtc.signalling.recorded_client import (
+    RecordedClient,
+    Sent,
+)
 from wraft.introducer import frames
 from wraft.transport.common import framing
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.link import Handshake
-from wraft.transport.webrtc.signalling.client import Action, IntroducerClient, SendText
+from wraft.transport.webrtc import SignalIgnored, signalling
 from wraft.transport.webrtc.signalling.signals import Authenticator, read_body, write_body
 
 KEY = "0123456789abcdef" * 2
@@ -23,14 +26,14 @@ def values(of: msgspec.Struct) -> Any:
     return json.loads(msgspec.json.encode(msgspec.structs.astuple(of)))
 
 
-def client() -> IntroducerClient:
-    made = IntroducerClient(MEMBER, room_id(KEY), rng=Random(1))
-    made.start(0)
+def client() -> RecordedClient:
+    made = RecordedClient(MEMBER, room_id(KEY))
+    made.connect()
     return made
 
 
-def texts(actions: list[Action]) -> list[str]:
-    return [action.text for action in actions if isinstance(action, SendText)]
+def texts(actions: list[object]) -> list[str]:
+    return [action.text for action in actions if isinstance(action, Sent)]
 
 
 def test_the_frames_of_a_link() -> None:
@@ -68,7 +71,7 @@ def test_what_members_say_to_the_introducer() -> None:
     member, signal = client(), json.loads(kept("signals.json")[0])
     said = texts(member.on_opened())
     member.on_received(0, file["members hear"][0]["text"])
-    said += texts(member.signal(PEER, signal)) + texts(member.leave())
+    said += texts(member.record(lambda: member.client.signal(PEER, signal))) + texts(member.leave())
     assert said == file["members say"]
     for text in said:
         assert msgspec.json.encode(frames.decode(text.encode())).decode() == text
@@ -82,5 +85,5 @@ def test_what_the_introducer_says() -> None:
         frame = msgspec.json.decode(text, type=frames.ServerFrame)
         assert frames.encode(frame).decode() == text
         fields = heard["fields"]  # later versions have added others
-        actions = [values(action) for action in member.on_received(0, text)]
-        assert fields in [action[: len(fields)] for action in actions]
+        assert values(signalling.decode(text))[: len(fields)] == fields
+        assert not any(isinstance(one, SignalIgnored) for one in member.on_received(0, text))

@@ -12,7 +12,7 @@ from tools.harness.mosquitto import Mosquitto
 from wraft import introducer
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativePlatform
-from wraft.transport.webrtc.native.websocket import NativeSocket
+from wraft.transport.webrtc.native.transport import NativeSocket
 from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 

@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
 from random import Random
 
-from wraft.transport.webrtc import IceServer, IntroducerState, IntroducerStatus
-from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
-from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.native.websocket import NativeSocket
-from wraft.transport.webrtc.signalling import Refusal, ServerFrame
-from wraft.transport.webrtc.signalling.frames import Joined, Left, SocketOwner
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState, SignalIgnored, TransportEvent
+from wraft.transport.webrtc.native.transport import NativeSocket
+from wraft.transport.webrtc.signalling.client import IntroducerClient
+from wraft.transport.webrtc.signalling.frames import Joined, Left, ServerFrame, SocketOwner, Welcome
 
 
 class RoomMember:
-    """A member of a room. Is an `IntroducersOwner`, and the part of a `Backend` that it needs."""
+    """A member of a room."""
 
     def __init__(self, address: str, room: str, number: int) -> None:
         self.member = f"{number:016x}"
@@ -26,70 +23,55 @@ class RoomMember:
         """How often it had no introducer."""
         self._closing: set[asyncio.Task[None]] = set()
         self._timer: asyncio.TimerHandle | None = None
-        self._introducers = Introducers(
+        self._client = IntroducerClient(
+            address,
             self.member,
             room,
-            [address],
-            backend=self,
+            open_socket=self._open_socket,
             clock=time.monotonic,
             rng=Random(number),
-            owner=self,
+            emit=self._on_event,
+            on_frame=self._on_frame,
+            on_disconnected=lambda _client: self.peers.clear(),
+            schedule=self.schedule,
         )
 
     def start(self) -> None:
-        self._introducers.start()
+        self._client.connect()
         self.schedule()
 
     async def stop(self) -> None:
-        self._introducers.leave()
+        self._client.leave()
         if self._timer is not None:
             self._timer.cancel()
         if self._closing:
             await asyncio.wait(self._closing)
 
-    def open_socket(self, address: str, owner: SocketOwner) -> NativeSocket:
+    def _open_socket(self, address: str, owner: SocketOwner) -> NativeSocket:
         return NativeSocket(address, owner, on_closing=self._closing.add)
 
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
-        raise NotImplementedError
+    def _on_frame(self, _client: IntroducerClient, frame: ServerFrame) -> None:
+        match frame:
+            case Welcome(members):
+                self.peers.update(members)
+            case Joined(member):
+                self.peers.add(member)
+            case Left(member):
+                self.peers.discard(member)
 
-    def wake_at(self, when: float) -> None:
-        raise NotImplementedError
-
-    # ------------------------------------------------------------------ reports of the introducers
-
-    def on_found(self, peers: Sequence[str]) -> None:
-        self.peers.update(peers)
-
-    def on_rerouted(self, peers: Sequence[str]) -> None:
-        pass
-
-    def on_unreachable(self, peers: Sequence[str]) -> None:
-        self.peers.difference_update(peers)
-
-    def on_introducer_frame(self, frame: ServerFrame) -> None:
-        if isinstance(frame, Joined):
-            self.peers.add(frame.member)
-        elif isinstance(frame, Left):
-            self.peers.discard(frame.member)
-
-    def on_invalid_frame(self, reason: str) -> None:
-        raise AssertionError(reason)
-
-    def on_introducer_refusal(self, address: str, refusal: Refusal) -> None:
-        pass  # the state changes, too
-
-    def on_introducer_changed(self, status: IntroducerStatus) -> None:
-        self.losses += status.state is not IntroducerState.JOINED
+    def _on_event(self, event: TransportEvent) -> None:
+        assert not isinstance(event, SignalIgnored), event
+        if isinstance(event, IntroducerChanged):
+            self.losses += event.state is not IntroducerState.JOINED
 
     def schedule(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        deadline = self._introducers.deadline
+        deadline = self._client.deadline
         if deadline is not None:
             delay = max(0.0, deadline - time.monotonic())
             self._timer = asyncio.get_running_loop().call_later(delay, self._tick)
 
     def _tick(self) -> None:
-        self._introducers.tick(time.monotonic())
+        self._client.tick(time.monotonic())
         self.schedule()

@@ -11,15 +11,12 @@ from pyodide.ffi import JsException, create_proxy
 
 from wraft.transport.common import LinkSettings, PeerLost
 from wraft.transport.webrtc import (
-    MeshSettings,
-    NegotiationSettings,
-    SignallingSettings,
     TransportEvent,
 )
 from wraft.transport.webrtc.browser import event_handlers
 from wraft.transport.webrtc.browser.transport import BrowserTransport
-from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
+from wraft.transport.webrtc.mesh.negotiation import SendBody
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.signalling.signals import Body
 
 made_proxies: list[Any] = []
@@ -60,12 +57,10 @@ def digests(sizes: list[int]) -> list[tuple[int, str]]:
 class Member:
     """One member of the mesh.
 
-    :param settings: the values of each part of `MeshSettings`, by its name
+    :param settings: the arguments of `LinkSettings`
     """
 
-    def __init__(
-        self, node_id: str, introducer: str, key: str, settings: dict[str, dict[str, Any]]
-    ) -> None:
+    def __init__(self, node_id: str, introducer: str, key: str, settings: dict[str, Any]) -> None:
         self.node_id = node_id
         self.events: list[str] = []
         self.lost: list[tuple[str, str]] = []
@@ -75,11 +70,7 @@ class Member:
             introducer,
             key,
             on_event=self._on_event,
-            settings=MeshSettings(
-                link=LinkSettings(**settings.get("link", {})),
-                negotiation=NegotiationSettings(**settings.get("negotiation", {})),
-                signalling=SignallingSettings(**settings.get("signalling", {})),
-            ),
+            settings=LinkSettings(**settings),
         )
 
     async def start(self) -> None:

@@ -27,7 +27,7 @@ def test_a_killed_renderer_is_lost_and_can_return(
 def test_a_reloaded_window_leaves_and_can_return(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
-    connect(windows[:2], introducer, key, link={"dead_after": 3600})
+    connect(windows[:2], introducer, key, dead_after=3600)
     other, reloaded = windows[:2]
     reloaded.reload()
     other.wait("member.peers == []")
@@ -44,14 +44,19 @@ def return_to(other: Window, window: Window, introducer: IntroducerProcess, key:
 def test_a_restarted_member_replaces_its_old_link(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
-    # The old one is to stay away from the introducer, where the new one takes its place.
-    connect(windows[:2], introducer, key, link={"dead_after": 3600}, signalling={"lost_delay": 1e6})
+    connect(windows[:2], introducer, key, dead_after=3600)
     restarted, other = windows[:2]
-    restarted.run("old = member")
-    return_to(other, restarted, introducer, key)
-    assert other.get("member.lost") == [[restarted.node_id, "restarted"]]
-    restarted.wait("old.has_event('IntroducerRefused')")
-    restarted.run("await old.transport.stop()")
+    # The old one is to stay away from the introducer, where the new one takes its place.
+    restarted.run(
+        "from wraft.transport.webrtc.signalling import client\n"
+        "old, delay, client.LOST_DELAY = member, client.LOST_DELAY, 1e6"
+    )
+    try:
+        return_to(other, restarted, introducer, key)
+        assert other.get("member.lost") == [[restarted.node_id, "restarted"]]
+        restarted.wait("old.has_event('IntroducerRefused')")
+    finally:
+        restarted.run("client.LOST_DELAY = delay\nawait old.transport.stop()")
 
 
 def test_links_continue_without_the_introducer_and_members_rejoin_when_it_returns(
@@ -117,8 +122,8 @@ def test_a_frozen_page_loses_no_peer_when_it_continues(
     suspended, other = windows[:2]
     # Longer than a busy machine delays an answer.
     link = {"ping_interval": 0.1, "dead_after": 5.0}
-    other.start_member(introducer, key, settings={"link": {**link, "dead_after": 3600}})
-    suspended.start_member(introducer, key, settings={"link": link})
+    other.start_member(introducer, key, settings={**link, "dead_after": 3600})
+    suspended.start_member(introducer, key, settings=link)
     suspended.wait_for_peers(other)
     other.wait_for_peers(suspended)
     assert suspended.page is not None
@@ -155,15 +160,19 @@ def test_connections_that_are_closed_while_they_are_made_are_freed_at_once(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
     one = windows[0]
-    one.start_member(introducer, key, settings={"negotiation": {"connect_timeout": 0.004}})
+    one.start_member(introducer, key)
     one.wait("member.state == 'joined'")
     one.run("import gc\ngc.collect()\ngc.disable()")
+    one.run(
+        "from wraft.transport.webrtc.mesh import negotiation\n"
+        "timeout, negotiation.CONNECT_TIMEOUT = negotiation.CONNECT_TIMEOUT, 0.004"
+    )
     try:
         before = one.get(CONNECTIONS)
         for kind in "joined", "left":
             frame = json.dumps({"type": kind, "member": "f" * 16, "reason": "left"})
-            one.run(f"member.transport._mesh.introducers._all[0].on_received({frame!r})")
+            one.run(f"member.transport._mesh.introducers[0].on_received({frame!r})")
             one.wait("sum(event.startswith('ConnectionFailed') for event in member.events) >= 5")
         one.wait(f"{CONNECTIONS} == {before}")
     finally:
-        one.run("gc.enable()")
+        one.run("gc.enable()\nnegotiation.CONNECT_TIMEOUT = timeout")

@@ -36,7 +36,7 @@ def test_three_windows_connect(
 def test_messages_of_all_sizes_arrive_in_order(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
-    connect(windows[:2], introducer, key, link=IN_ORDER)
+    connect(windows[:2], introducer, key, **IN_ORDER)
     one, two = windows[:2]
     for sender, receiver in (one, two), (two, one):
         sender.run(f"await member.send_all({receiver.node_id!r}, {SIZES})")
@@ -60,7 +60,7 @@ def test_messages_pass_after_the_memory_of_webassembly_has_grown(
 def test_the_bytes_that_wait_have_a_limit(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
-    connect(windows[:2], introducer, key, link=IN_ORDER)
+    connect(windows[:2], introducer, key, **IN_ORDER)
     one, two = windows[:2]
     sizes = [16_384, 100, 70_000, 1000] * 300
     one.run(f"rejected = await member.send_all({two.node_id!r}, {sizes})")

@@ -33,7 +33,7 @@ def test_a_window_and_a_process_exchange_messages(
 ) -> None:
     window = windows[0]
     with running(introducer, key, digit) as process:
-        window.start_member(introducer, key, settings={"link": {"overtake_after": 3600}})
+        window.start_member(introducer, key, settings={"overtake_after": 3600})
         window.wait(f"member.peers == [{process.node_id!r}]")
         wait_until(lambda: process.peers == [window.node_id], "the process is connected")
         window.run(f"await member.send_all({process.node_id!r}, {SIZES})")
@@ -54,7 +54,7 @@ def test_a_window_loses_a_killed_process(
     window = windows[0]
     with running(introducer, key, 9) as process:
         link = {"ping_interval": 0.1, "dead_after": 0.5}
-        window.start_member(introducer, key, settings={"link": link})
+        window.start_member(introducer, key, settings=link)
         window.wait(f"member.peers == [{process.node_id!r}]")
         process.kill()
         window.wait("member.peers == []")

@@ -7,10 +7,10 @@ from collections import defaultdict
 from collections.abc import Callable
 
 from tests.waiting import eventually
-from wraft.transport.common import PeerLost
-from wraft.transport.webrtc import MeshSettings, TransportEvent
-from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
+from wraft.transport.common import LinkSettings, PeerLost
+from wraft.transport.webrtc import TransportEvent
+from wraft.transport.webrtc.mesh.negotiation import SendBody
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.native.connection import NativeConnection
 from wraft.transport.webrtc.native.transport import NativeTransport
 from wraft.transport.webrtc.signalling.signals import Body
@@ -33,7 +33,7 @@ class Member:
     """One member of the mesh."""
 
     def __init__(
-        self, node_id: str, introducer: str, key: str, settings: MeshSettings | None = None
+        self, node_id: str, introducer: str, key: str, settings: LinkSettings | None = None
     ) -> None:
         self.node_id = node_id
         self.events: list[TransportEvent] = []

@@ -18,15 +18,14 @@ from wraft.transport.common.cluster_key import room_id
 from wraft.transport.webrtc import (
     IntroducerRefused,
     IntroducerState,
-    MeshSettings,
-    SignallingSettings,
 )
+from wraft.transport.webrtc.signalling import client
 from wraft.transport.webrtc.signalling.signals import Offer
 
 pytestmark = pytest.mark.slow
 
-FAST_DETECTION = MeshSettings(link=LinkSettings(ping_interval=0.1, dead_after=0.5))
-NO_DETECTION = MeshSettings(link=LinkSettings(dead_after=3600))
+FAST_DETECTION = LinkSettings(ping_interval=0.1, dead_after=0.5)
+NO_DETECTION = LinkSettings(dead_after=3600)
 
 
 def was_replaced(member: Member) -> bool:
@@ -53,9 +52,11 @@ async def test_a_killed_process_is_lost_and_can_return(
     await check_messages(one, two, again)
 
 
-async def test_a_restarted_member_replaces_its_old_link(make_member: MakeMember) -> None:
-    stays_away = MeshSettings(link=NO_DETECTION.link, signalling=SignallingSettings(lost_delay=1e9))
-    old, peer = await connect(make_member, 2, stays_away)
+async def test_a_restarted_member_replaces_its_old_link(
+    make_member: MakeMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(client, "LOST_DELAY", 1e9)  # The replaced member stays away.
+    old, peer = await connect(make_member, 2, NO_DETECTION)
     new = make_member(1)
     await new.start()
     await eventually(lambda: peer.lost, "the old link is dropped")
@@ -140,9 +141,10 @@ async def test_a_machine_without_a_network_reports_it(
 
 
 async def test_a_member_returns_after_a_stranger_has_joined_with_its_id_and_left(
-    make_member: MakeMember, server: Server, key: str
+    make_member: MakeMember, server: Server, key: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    one = make_member(1, MeshSettings(signalling=SignallingSettings(lost_delay=0.2)))
+    monkeypatch.setattr(client, "LOST_DELAY", 0.2)
+    one = make_member(1)
     await one.start()
     await eventually(lambda: one.transport.introducer_state is IntroducerState.JOINED, "it joins")
     async with Client(server) as stranger:

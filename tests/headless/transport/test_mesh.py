@@ -10,13 +10,12 @@ from tests.headless.transport.members import check_messages, connected, digest, 
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft.transport.common import LinkSettings
-from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.native.corrections import MAX_IN_FLIGHT
 
 pytestmark = pytest.mark.slow
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]
-IN_ORDER = MeshSettings(link=LinkSettings(overtake_after=3600))
+IN_ORDER = LinkSettings(overtake_after=3600)
 """Even on a busy machine no small message overtakes a large one."""
 
 
@@ -96,7 +95,7 @@ async def test_lost_packets_lose_no_message(make_member: MakeMember) -> None:
 
 
 async def test_small_messages_overtake_a_large_one(make_member: MakeMember) -> None:
-    one, two = await connect(make_member, 2, MeshSettings(link=LinkSettings(overtake_after=0)))
+    one, two = await connect(make_member, 2, LinkSettings(overtake_after=0))
     assert one.transport.send(two.node_id, payload_of(3_000_000))
     assert not one.transport.send(two.node_id, b"too much waits")
     await one.send_all(two, [5])

@@ -8,12 +8,12 @@ from typing import TypeVar
 
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
-from wraft.transport.common import LossReason, PeerLost
+from wraft.transport.common import LinkSettings, LossReason, PeerLost
 from wraft.transport.common.events import Callbacks, SupersededBy
 from wraft.transport.common.incarnations import IncarnationHistory
-from wraft.transport.webrtc import IceServer, MeshSettings, TransportEvent
-from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc.mesh.mesh import Mesh
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 KEY = "0" * 32
@@ -23,7 +23,7 @@ EventT = TypeVar("EventT")
 
 
 class SimulatedMember:
-    """A mesh and its backend.
+    """A mesh and its I/O.
 
     :param incarnation: its number; 0: the member does not count incarnations
     :param earlier_nonces: the nonces that its storage has recorded before
@@ -38,7 +38,7 @@ class SimulatedMember:
         incarnation: int = 0,
         earlier_nonces: tuple[str, ...] = (),
         ice_servers: Sequence[IceServer] = (),
-        settings: MeshSettings | None = None,
+        settings: LinkSettings | None = None,
     ) -> None:
         self.network = network
         self.member = member
@@ -72,13 +72,15 @@ class SimulatedMember:
             member,
             key,
             list(network.introducers),
-            self,
             callbacks,
+            open_socket=self.open_socket,
+            connect=self.connect,
+            wake_at=self.wake_at,
             clock=network.clock.time,
             rng=Random(network.rng.getrandbits(64)),
             history=self.history,
             ice_servers=ice_servers,
-            settings=settings,
+            settings=settings or LinkSettings(),
         )
 
     def start(self) -> "SimulatedMember":
@@ -154,7 +156,7 @@ class SimulatedMember:
         assert peer in self.peers, "a message of a peer that is not connected"
         self.received[peer].append(payload)
 
-    # ---------------------------------------------------------------------------------- the backend
+    # -------------------------------------------------------------------------------------- the I/O
 
     def open_socket(self, address: str, owner: SocketOwner) -> SimulatedSocket:
         introducer = self.network.introducers[address.partition("?")[0]]

@@ -21,7 +21,6 @@ import wraft.core.observability.fault_tolerance
 import wraft.storage.indexeddb
 import wraft.storage.localstorage
 import wraft.transport.keeper
-import wraft.transport.webrtc.browser.js_types
 import wraft.transport.webrtc.transport
 import wraft.web.app
 import wraft.web.page.settings

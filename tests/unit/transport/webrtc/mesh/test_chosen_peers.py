@@ -105,37 +105,3 @@ def test_after_any_faults_the_chosen_peers_are_connected(seed: int) -> None:
     network.clock.wait_for(lambda: are_chosen(members, voters), within=40)
     network.clock.run_for(30)
     assert are_chosen(members, voters)
-
-
-@pytest.mark.parametrize("seed", range(20))
-def test_chosen_peers_are_found_through_others_without_the_introducer(seed: int) -> None:
-    network, rng = SimulatedNetwork(seed), Random(f"new choices {seed}")
-    members = [start(network, name, VOTERS) for name in NAMES]
-    network.clock.wait_for(lambda: are_chosen(members, VOTERS), within=2)
-    network.introducer.kill()
-    voters = VOTERS
-    for _ in range(5):
-        network.clock.run_for(rng.choice([0.1, 3.0, 30.0]))
-        voters = [*rng.sample(voters, 2), rng.choice([one for one in NAMES if one not in voters])]
-        for member in rng.sample(members, len(members)):
-            choose(member, voters)
-            network.clock.run_for(rng.uniform(0.0, 0.1))
-        network.clock.wait_for(lambda: are_chosen(members, voters), within=20)  # noqa: B023
-
-
-@pytest.mark.parametrize("name", [LEARNERS[0], LEARNERS[-1]])
-def test_a_learner_introduces_who_meets_no_voter(name: str) -> None:
-    network = SimulatedNetwork()
-    members = {one: start(network, one, VOTERS) for one in NAMES if one != name}
-    network.clock.run_for(10)
-    for voter in VOTERS:  # they do not notice that the introducer has lost them
-        socket = members[voter].socket
-        network.introducer.remove(socket, "lost")
-        socket.is_open = False
-    network.clock.run_for(1)
-    new = SimulatedMember(network, name)
-    new.mesh.choose_peers(frozenset(), accept_others=True)
-    new.start()
-    network.clock.wait_for(lambda: new.peers >= set(VOTERS), within=6)
-    network.clock.run_for(30)
-    assert are_chosen([new, *members.values()], VOTERS), "the learners keep no other links"

@@ -40,7 +40,7 @@ def test_when_an_introducer_fails_the_next_one_carries_the_signals() -> None:
     one, two = connect(network, ONE, TWO)
     network.introducer.kill()
     network.clock.run_for(1)
-    assert one.mesh.introducers.state is IntroducerState.JOINED
+    assert one.mesh.best_introducer.state is IntroducerState.JOINED
     assert one.losses() == two.losses() == []
     three = SimulatedMember(network, THREE).start()
     one.mesh.drop(TWO)
@@ -86,6 +86,6 @@ def test_each_change_is_reported_and_the_best_state_counts() -> None:
     for number, states in enumerate([["joined", "connecting", "lost"], ["joined", "connecting"]]):
         address = f"ws://introducer{number}.example"
         assert [one.state for one in changes if one.address == address][: len(states)] == states
-    assert one.mesh.introducers.state is IntroducerState.JOINED
-    assert [one.state for one in one.mesh.introducers.statuses] == ["lost", "joined"]
-    assert one.mesh.introducers.problem is None
+    assert one.mesh.best_introducer.state is IntroducerState.JOINED
+    assert [each.status.state for each in one.mesh.introducers] == ["lost", "joined"]
+    assert one.mesh.best_introducer.problem is None

@@ -15,7 +15,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import ConnectionFailed, LinkSettings, LossReason, PeerConnected
 from wraft.transport.common.framing import READY
-from wraft.transport.webrtc import NegotiationSettings
+from wraft.transport.webrtc.mesh.negotiation import MAX_DELAY
 
 TWO_ROUNDS = 2 * LinkSettings().ping_interval + 0.1
 directions = pytest.mark.parametrize(
@@ -68,7 +68,7 @@ def test_after_a_long_cut_members_wait_for_the_longest_delay_at_most(
     network = SimulatedNetwork()
     members = connect(network, ONE, TWO)
     lose(network, cut, 300)
-    longest = NegotiationSettings().max_delay + TWO_ROUNDS
+    longest = MAX_DELAY + TWO_ROUNDS
     network.clock.wait_for(lambda: all_connected(members), within=longest)
 
 

@@ -22,7 +22,6 @@ from wraft.transport.common import (
 from wraft.transport.webrtc import (
     IceServer,
     IntroducerState,
-    MeshSettings,
     PeerLeft,
     SignalIgnored,
 )
@@ -119,7 +118,7 @@ def test_a_stopped_member_is_lost_at_once_and_calls_nothing_any_more() -> None:
 
 def test_a_suspended_member_resumes_without_losing_a_link() -> None:
     network = SimulatedNetwork()
-    settings = MeshSettings(link=LinkSettings(dead_after=3600))
+    settings = LinkSettings(dead_after=3600)
     one = SimulatedMember(network, ONE).start()
     two = SimulatedMember(network, TWO, settings=settings).start()
     network.clock.wait_for(lambda: all_connected([one, two]), within=5)
@@ -157,7 +156,7 @@ def test_links_continue_while_the_introducer_is_down() -> None:
     offer = one.peering(TWO).offer
     network.introducer.kill()
     network.clock.run_until(300)
-    assert one.mesh.introducers.state is IntroducerState.LOST
+    assert one.mesh.best_introducer.state is IntroducerState.LOST
     check_messages(one, two)
     network.introducer.is_up = True
     three = SimulatedMember(network, THREE).start()

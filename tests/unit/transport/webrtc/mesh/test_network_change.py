@@ -23,10 +23,12 @@ def test_the_next_attempt_begins_at_once() -> None:
     network.introducer.is_up = False
     network.clock.run_until(300)
     network.introducer.is_up = True
-    assert one.mesh.introducers.deadline is not None
-    assert one.mesh.introducers.deadline - network.clock.now > 0.1
+    assert one.mesh.introducers[0].deadline is not None
+    assert one.mesh.introducers[0].deadline - network.clock.now > 0.1
     one.mesh.on_network_changed()
-    network.clock.wait_for(lambda: one.mesh.introducers.state is IntroducerState.JOINED, within=0.1)
+    network.clock.wait_for(
+        lambda: one.mesh.best_introducer.state is IntroducerState.JOINED, within=0.1
+    )
 
 
 def test_the_websocket_is_replaced_and_links_continue() -> None:
@@ -67,10 +69,10 @@ def test_a_refused_or_stopped_member_does_not_connect_at_once() -> None:
     refused, stopped = connect(network, ONE, TWO)
     refused.socket.deliver({"type": "refused", "code": "room_full", "message": "!", "fatal": True})
     network.clock.run_for(1)
-    assert refused.mesh.introducers.state is IntroducerState.REFUSED
+    assert refused.mesh.best_introducer.state is IntroducerState.REFUSED
     stopped.mesh.stop()
     refused.mesh.on_network_changed()
     stopped.mesh.on_network_changed()
     network.clock.run_for(20)
-    assert refused.mesh.introducers.state is IntroducerState.REFUSED
+    assert refused.mesh.best_introducer.state is IntroducerState.REFUSED
     assert network.introducer.room == {}

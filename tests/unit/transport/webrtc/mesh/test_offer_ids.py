@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.mesh.peer_negotiation import EarlyCandidates, OffersSeen
+from wraft.transport.webrtc.mesh.negotiation import EarlyCandidates, OffersSeen
 from wraft.transport.webrtc.signalling.signals import Candidate
 
 

@@ -145,8 +145,8 @@ def test_no_refusal_keeps_a_member_from_the_introducer_for_good(code: str) -> No
     cluster = Cluster("introducer")
     one = cluster.members[ONE]
     one.socket.deliver({"type": "refused", "code": code, "message": "!", "fatal": True})
-    clock, introducers = cluster.network.clock, one.mesh.introducers
-    clock.wait_for(lambda: introducers.state is not IntroducerState.JOINED, within=1)
-    clock.wait_for(lambda: introducers.state is IntroducerState.JOINED, within=61)
+    clock, mesh = cluster.network.clock, one.mesh
+    clock.wait_for(lambda: mesh.best_introducer.state is not IntroducerState.JOINED, within=1)
+    clock.wait_for(lambda: mesh.best_introducer.state is IntroducerState.JOINED, within=61)
     assert one.losses() == []
     cluster.check_unharmed()

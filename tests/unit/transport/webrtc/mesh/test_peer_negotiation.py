@@ -5,8 +5,10 @@ from random import Random
 import pytest
 
 from wraft.transport.common import LossReason
-from wraft.transport.webrtc import NegotiationSettings
-from wraft.transport.webrtc.mesh.peer_negotiation import (
+from wraft.transport.webrtc.mesh.negotiation import (
+    FIRST_DELAY,
+    MAX_DELAY,
+    RESET_BACKOFF_AFTER,
     Action,
     Drop,
     Ignored,
@@ -19,14 +21,12 @@ from wraft.transport.webrtc.mesh.peer_negotiation import (
 )
 from wraft.transport.webrtc.signalling.signals import Answer, Candidate, Check, Offer
 
-SETTINGS = NegotiationSettings()
-
 
 def make(*, is_offerer: bool) -> PeerNegotiation:
     """Make the negotiation with a peer that has just joined the room."""
     rng = Random(0)
     ids = OfferIds(rng)
-    made = PeerNegotiation("peer", is_offerer=is_offerer, ids=ids, rng=rng, settings=SETTINGS)
+    made = PeerNegotiation("peer", is_offerer=is_offerer, ids=ids, rng=rng)
     assert made.on_joined(0.0) == []
     return made
 
@@ -117,11 +117,11 @@ def test_after_a_failure_the_next_offer_has_a_new_id_and_a_growing_delay() -> No
         delays.append(when - now)
         now = when
     assert len(set(offers)) == len(offers)
-    assert delays[0] <= SETTINGS.first_delay
-    assert SETTINGS.max_delay / 2 <= delays[-1] <= SETTINGS.max_delay
+    assert delays[0] <= FIRST_DELAY
+    assert MAX_DELAY / 2 <= delays[-1] <= MAX_DELAY
 
 
-@pytest.mark.parametrize("lasted,is_steady", [(1.0, False), (SETTINGS.reset_backoff_after, True)])
+@pytest.mark.parametrize("lasted,is_steady", [(1.0, False), (RESET_BACKOFF_AFTER, True)])
 def test_only_a_steady_link_resets_the_delay(lasted: float, is_steady: bool) -> None:
     one = make_offering()
     now = delay = 0.0
@@ -130,8 +130,8 @@ def test_only_a_steady_link_resets_the_delay(lasted: float, is_steady: bool) -> 
         one.on_lost(now + lasted, one.offer)
         when, _ = wait(one)
         delay, now = when - now - lasted, when
-    assert (delay <= SETTINGS.first_delay) is is_steady
-    assert (delay >= SETTINGS.max_delay / 2) is not is_steady
+    assert (delay <= FIRST_DELAY) is is_steady
+    assert (delay >= MAX_DELAY / 2) is not is_steady
 
 
 def test_reports_about_an_old_connection_change_nothing() -> None:

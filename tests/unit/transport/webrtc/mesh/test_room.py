@@ -2,7 +2,7 @@
 
 from unittest.mock import sentinel
 
-from wraft.transport.webrtc.mesh.introducers import Room
+from wraft.transport.webrtc.mesh.mesh import Room
 
 FIRST, SECOND = sentinel.first, sentinel.second
 

@@ -5,8 +5,14 @@ from random import Random
 import pytest
 
 from tests.unit.transport.webrtc.simulated_member import ONE, TWO
-from wraft.transport.webrtc.mesh.peer_negotiation import Action, Ignored, MakeOffer, SendBody, Stage
-from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
+from wraft.transport.webrtc.mesh.negotiation import (
+    Action,
+    Ignored,
+    MakeOffer,
+    Negotiator,
+    SendBody,
+    Stage,
+)
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Check,

@@ -11,9 +11,9 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import ConnectionFailed
-from wraft.transport.webrtc import NegotiationSettings
+from wraft.transport.webrtc.mesh.negotiation import CONNECT_TIMEOUT
 
-TIMEOUT = NegotiationSettings().connect_timeout
+TIMEOUT = CONNECT_TIMEOUT
 
 
 def start(network: SimulatedNetwork) -> list[SimulatedMember]:

@@ -43,7 +43,11 @@ async def test_before_start_and_after_stop_it_sends_nothing() -> None:
         ({"ice_servers": [IceServer("a")]}, "ice_servers has .'a'., but must have URLs like stun:"),
         ({"ice_servers": [IceServer([])]}, "ice_servers has .., but must have URLs"),
         ({"on_event": "print"}, "on_event is 'print', but must be a function"),
-        ({"settings": LinkSettings()}, "settings is LinkSettings.*, but must be a MeshSettings"),
+        ({"settings": {}}, "settings is {}, but must be a LinkSettings"),
+        (
+            {"settings": LinkSettings(channel_limit=65_536)},
+            "channel_limit is 65536, but must be above 65536",
+        ),
     ],
 )
 def test_a_wrong_option_is_rejected(option: dict[str, Any], problem: str) -> None:

@@ -8,8 +8,8 @@ from websockets.asyncio.server import Server, ServerConnection, serve
 
 from tests.waiting import eventually
 from wraft.transport.common.dialing import loopback_address
-from wraft.transport.webrtc.native import websocket
-from wraft.transport.webrtc.native.websocket import NativeSocket
+from wraft.transport.webrtc.native import transport
+from wraft.transport.webrtc.native.transport import NativeSocket
 
 pytestmark = pytest.mark.real_clock
 
@@ -106,7 +106,7 @@ async def test_binary_frames_are_ignored(server: EchoServer, client: Client) -> 
 async def test_a_server_that_does_not_answer_pings_is_given_up(
     server: EchoServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(websocket, "_PING_INTERVAL", 0.05)
+    monkeypatch.setattr(transport, "_PING_INTERVAL", 0.05)
     client = Client(server.url)
     await client.wait_for("opened")
     server.connections[0].transport.pause_reading()

@@ -3,27 +3,35 @@
 import json
 from collections import Counter
 from collections.abc import Sequence
-from random import Random
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc import IntroducerState, SignallingSettings
-from wraft.transport.webrtc.signalling import Refusal
+from tests.unit.transport.webrtc.signalling.recorded_client import (
+    ADDRESS,
+    CLOSE,
+    OPEN,
+    RecordedClient,
+    Sent,
+)
+from wraft.transport.webrtc import (
+    IntroducerChanged,
+    IntroducerRefused,
+    IntroducerState,
+    SignalIgnored,
+)
 from wraft.transport.webrtc.signalling.client import (
-    Action,
-    CloseSocket,
-    IntroducerClient,
-    InvalidFrame,
-    OpenSocket,
-    SendText,
-    StateChanged,
+    FIRST_DELAY,
+    JOIN_TIMEOUT,
+    LOST_DELAY,
+    MAX_DELAY,
+    REFUSED_DELAY,
+    RESET_BACKOFF_AFTER,
 )
 
 ME, OTHER = "1" * 16, "2" * 16
 ROOM = "a" * 64
-SETTINGS = SignallingSettings()
 WELCOME = json.dumps(
     {
         "type": "welcome",
@@ -36,20 +44,20 @@ WELCOME = json.dumps(
 )
 
 
-def make(seed: int = 0) -> IntroducerClient:
-    client = IntroducerClient(ME, ROOM, rng=Random(seed))
-    assert client.state is IntroducerState.CONNECTING
-    assert client.start(0.0) == [OpenSocket()]
+def make(seed: int = 0) -> RecordedClient:
+    client = RecordedClient(ME, ROOM, seed)
+    assert client.status.state is IntroducerState.CONNECTING
+    assert client.connect() == [OPEN]
     return client
 
 
-def make_joined() -> IntroducerClient:
+def make_joined() -> RecordedClient:
     client = make()
     join(client, 0.0)
     return client
 
 
-def join(client: IntroducerClient, now: float) -> None:
+def join(client: RecordedClient, now: float) -> None:
     client.on_opened()
     assert states(client.on_received(now, WELCOME)) == [IntroducerState.JOINED]
 
@@ -59,31 +67,31 @@ def refused(code: str, *, fatal: bool = True) -> str:
     return json.dumps(frame)
 
 
-def wait(client: IntroducerClient) -> float:
+def wait(client: RecordedClient) -> float:
     """Wait for the next attempt. Return its time."""
     deadline = client.deadline
     assert deadline is not None
     assert client.tick(deadline - 1e-6) == []
-    assert client.tick(deadline) == [OpenSocket()]
+    assert client.tick(deadline) == [OPEN]
     return deadline
 
 
-def states(actions: Sequence[Action]) -> list[IntroducerState]:
-    return [action.state for action in actions if isinstance(action, StateChanged)]
+def states(actions: Sequence[object]) -> list[IntroducerState]:
+    return [action.state for action in actions if isinstance(action, IntroducerChanged)]
 
 
-def sent(actions: Sequence[Action]) -> list[object]:
-    return [json.loads(action.text) for action in actions if isinstance(action, SendText)]
+def sent(actions: Sequence[object]) -> list[object]:
+    return [json.loads(action.text) for action in actions if isinstance(action, Sent)]
 
 
 # ----------------------------------------------------------------------------------------- the room
 
 
 def test_leave_is_final() -> None:
-    assert make().leave() == [CloseSocket()]
+    assert make().leave() == [CLOSE]
     client = make_joined()
     actions = client.leave()
-    assert (sent(actions), actions[-1]) == ([{"type": "leave"}], CloseSocket())
+    assert (sent(actions), actions[-1]) == ([{"type": "leave"}], CLOSE)
     assert client.leave() == client.on_closed(1.0) == client.tick(1000.0) == []
     assert client.deadline is None
 
@@ -93,7 +101,7 @@ def test_leave_is_final() -> None:
 
 def test_it_reconnects_for_ever_with_growing_delays() -> None:
     client = make_joined()
-    now = SETTINGS.reset_backoff_after
+    now = RESET_BACKOFF_AFTER
     assert states(client.on_closed(now)) == [IntroducerState.CONNECTING]
     delays = []
     for _ in range(50):
@@ -102,15 +110,15 @@ def test_it_reconnects_for_ever_with_growing_delays() -> None:
         now = when + 0.1
         reported = states(client.on_closed(now))
         assert reported == ([IntroducerState.LOST] if len(delays) == 1 else [])
-        assert "trying again" in (client.problem or "")
-    assert delays[0] <= SETTINGS.lost_delay
-    assert SETTINGS.max_delay / 2 <= delays[-1] <= SETTINGS.max_delay
+        assert "trying again" in (client.status.problem or "")
+    assert delays[0] <= LOST_DELAY
+    assert MAX_DELAY / 2 <= delays[-1] <= MAX_DELAY
     wait(client)
     join(client, now)
-    assert client.problem is None
+    assert client.status.problem is None
 
 
-@pytest.mark.parametrize("lasted,is_steady", [(0.1, False), (SETTINGS.reset_backoff_after, True)])
+@pytest.mark.parametrize("lasted,is_steady", [(0.1, False), (RESET_BACKOFF_AFTER, True)])
 def test_only_a_steady_connection_resets_the_delay(lasted: float, is_steady: bool) -> None:
     client = make()
     now = 0.0
@@ -120,7 +128,7 @@ def test_only_a_steady_connection_resets_the_delay(lasted: float, is_steady: boo
     join(client, now)
     client.on_closed(now + lasted)
     delay = (client.deadline or 0.0) - now - lasted
-    assert (delay <= SETTINGS.max_delay / 2) is is_steady
+    assert (delay <= MAX_DELAY / 2) is is_steady
 
 
 def returns(outage: float) -> list[int]:
@@ -148,11 +156,11 @@ def test_members_that_lost_their_introducer_together_return_one_after_the_other(
 def test_who_opens_a_page_or_changes_the_network_waits_only_a_moment() -> None:
     client = make()
     client.on_closed(1.0)
-    assert wait(client) <= 1.0 + SETTINGS.first_delay
+    assert wait(client) <= 1.0 + FIRST_DELAY
     join(client, 2.0)
-    assert client.reconnect(60.0) == [CloseSocket(), OpenSocket()]
+    assert client.reconnect(60.0) == [CLOSE, OPEN]
     client.on_closed(61.0)
-    assert wait(client) <= 61.0 + SETTINGS.first_delay
+    assert wait(client) <= 61.0 + FIRST_DELAY
 
 
 @pytest.mark.parametrize("opens", [False, True])
@@ -160,9 +168,9 @@ def test_an_attempt_that_takes_too_long_is_given_up(opens: bool) -> None:
     client = make()
     if opens:
         client.on_opened()
-    assert client.deadline == SETTINGS.join_timeout
-    actions = client.tick(SETTINGS.join_timeout)
-    assert actions[0] == CloseSocket()
+    assert client.deadline == JOIN_TIMEOUT
+    actions = client.tick(JOIN_TIMEOUT)
+    assert actions[0] == CLOSE
     assert states(actions) == [IntroducerState.LOST]
     wait(client)
 
@@ -175,14 +183,17 @@ def test_after_a_refusal_that_can_change_it_tries_again_slowly(code: str) -> Non
     client = make()
     client.on_opened()
     assert client.on_received(1.0, refused(code)) == [
-        Refusal(code, "Do something.", fatal=True),
-        CloseSocket(),
-        StateChanged(IntroducerState.REFUSED, "Do something."),
+        IntroducerRefused(ADDRESS, code, "Do something.", fatal=True),
+        CLOSE,
+        IntroducerChanged(ADDRESS, IntroducerState.REFUSED, "Do something.", code),
     ]
     when = wait(client)
-    assert SETTINGS.slow_delay / 2 <= when - 1.0 <= SETTINGS.slow_delay
-    assert client.on_closed(when) == []
-    assert (client.state, client.problem) == (IntroducerState.REFUSED, "Do something.")
+    assert REFUSED_DELAY / 2 <= when - 1.0 <= REFUSED_DELAY
+    assert client.on_closed(when) == [CLOSE]
+    assert (client.status.state, client.status.problem) == (
+        IntroducerState.REFUSED,
+        "Do something.",
+    )
     when = wait(client)
     join(client, when)
     assert states(client.on_closed(when + 1.0)) == [IntroducerState.CONNECTING]
@@ -193,8 +204,8 @@ def test_after_a_refusal_that_hardly_changes_it_tries_again_much_later(code: str
     client = make_joined()
     assert states(client.on_received(1.0, refused(code))) == [IntroducerState.REFUSED]
     assert client.on_closed(2.0) == client.tick(30.0) == client.reconnect(30.0) == []
-    assert client.tick(61.0) == [OpenSocket()]
-    assert client.problem == "Do something."
+    assert client.tick(61.0) == [OPEN]
+    assert client.status.problem == "Do something."
 
 
 @pytest.mark.parametrize(
@@ -204,8 +215,8 @@ def test_after_a_refusal_of_one_connection_it_tries_again_soon(code: str) -> Non
     client = make_joined()
     actions = client.on_received(20.0, refused(code))
     assert states(actions) == [IntroducerState.CONNECTING]
-    assert CloseSocket() in actions
-    assert wait(client) - 20.0 <= SETTINGS.lost_delay
+    assert CLOSE in actions
+    assert wait(client) - 20.0 <= LOST_DELAY
 
 
 # ----------------------------------------------------------------------------------- invalid frames
@@ -228,8 +239,8 @@ def test_after_a_refusal_of_one_connection_it_tries_again_soon(code: str) -> Non
 def test_an_invalid_frame_is_ignored(text: str) -> None:
     client = make_joined()
     (ignored,) = client.on_received(1.0, text)
-    assert isinstance(ignored, InvalidFrame)
-    assert client.state is IntroducerState.JOINED
+    assert isinstance(ignored, SignalIgnored)
+    assert client.status.state is IntroducerState.JOINED
 
 
 def test_a_frame_before_the_welcome_is_ignored() -> None:
@@ -239,7 +250,7 @@ def test_a_frame_before_the_welcome_is_ignored() -> None:
     client.on_opened()
     assert client.on_opened() == []
     ignored += client.on_received(0.0, joined)
-    assert [type(action) for action in ignored] == [InvalidFrame, InvalidFrame]
+    assert [type(action) for action in ignored] == [SignalIgnored, SignalIgnored]
 
 
 @given(st.text())
@@ -257,4 +268,4 @@ def test_no_text_raises(text: str) -> None:
 )
 def test_a_frame_that_would_keep_the_member_busy_is_ignored(frame: object) -> None:
     (action,) = make_joined().on_received(0.0, json.dumps(frame))
-    assert isinstance(action, InvalidFrame)
+    assert isinstance(action, SignalIgnored)

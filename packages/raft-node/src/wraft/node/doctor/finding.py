@@ -32,19 +32,6 @@ class Finding(msgspec.Struct, frozen=True):
         return bool(self.advice)
 
 
-class StepFailed(Exception):
-    """A step of connecting through an introducer has failed.
-
-    :param step: its name, in a word
-    :param text: what is wrong, as a sentence
-    :param advice: what to do
-    """
-
-    def __init__(self, step: str, text: str, advice: str) -> None:
-        super().__init__(text)
-        self.finding = Finding(step, text, advice)
-
-
 def examine_report(report: Report) -> Iterator[Finding]:
     """Check all that a running member knows about its cluster."""
     yield check_cluster(report)

@@ -39,10 +39,10 @@ def _summary(works: Sequence[str]) -> Finding:
 def _examine_introducer(url: str, network: Network) -> Iterator[Finding]:
     """Go all steps up to the first one that fails. Then the last finding is a problem."""
     try:
-        from wraft.node.doctor.connection.steps import go_all_steps  # noqa: PLC0415  loads slowly
+        from wraft.node.doctor.connectivity import check_connectivity  # noqa: PLC0415  loads slowly
     except ModuleNotFoundError as error:
         advice = "Install the extra `webrtc` of wraft: see docs/how_to/install.md."
         yield Finding("introducer", f"WebRTC needs {error.name}, which is not installed.", advice)
     else:
         address = address_with_token(url, network.read_token())
-        yield from go_all_steps(address, network.ice_servers)
+        yield from check_connectivity(address, network.ice_servers)

@@ -21,7 +21,6 @@ from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import ViewKey, new_key
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
-from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.document import Document
@@ -36,7 +35,7 @@ POLL_INTERVAL: Final = 1.0  # seconds
 HIDDEN_POLL_INTERVAL: Final = 5.0
 """Seconds in a hidden window. Nobody sees it, and each poll takes power."""
 
-TRANSPORT_SETTINGS: Final = MeshSettings(link=LinkSettings(ping_interval=2.0))
+TRANSPORT_SETTINGS: Final = LinkSettings(ping_interval=2.0)
 """Each ping wakes an idle page, which takes power."""
 
 

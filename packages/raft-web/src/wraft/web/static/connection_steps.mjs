@@ -31,7 +31,7 @@ function introducerUrls({ introducer }) {
 }
 
 // Returns the address without a password and parameters, to show it. Like `public_address` in
-// wraft/transport/webrtc/signalling/introducer_address.py.
+// wraft/transport/webrtc/signalling/addresses.py.
 export const publicAddress = (url) => url.replace(/\/\/[^/?]*@/, "//").replace(/\?.*/, "");
 
 // Like `_fetch_token` in wraft/web/shell/shell.py.
@@ -49,7 +49,7 @@ function iceServer(scheme, server) {
   return { urls: `${scheme}:${host}`, username, credential };
 }
 
-// Like `parse_broker_address` in wraft/transport/webrtc/signalling/broker_address.py.
+// Like `parse_broker_address` in wraft/transport/webrtc/signalling/addresses.py.
 function parseAddress(address) {
   const url = new URL(address.replace(/^mqtt/, "ws"));
   const hasPath = /^\w+:\/\/[^/?]+\//.test(address);

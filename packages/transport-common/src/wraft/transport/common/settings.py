@@ -39,7 +39,7 @@ class LinkSettings(Settings, frozen=True, kw_only=True):
     """`send` returns False while more than this waits."""
     channel_limit: int = 256 * 2**10
     """How much of large messages is in the channel at a time. The rest waits in the link, where
-    small messages can overtake it. `MeshSettings` demands more than `LOW_THRESHOLD`."""
+    small messages can overtake it. WebRTC demands more than `LOW_THRESHOLD`."""
     overtake_after: float = 0.2
     """How long a small message waits for large ones before it overtakes them."""
     ping_interval: float = 1.0

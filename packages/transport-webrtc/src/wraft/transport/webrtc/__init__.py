@@ -10,7 +10,6 @@ These modules are public, too. They are not imported here, because they take lon
 `wraft.transport.common` has the events and settings that all transports share.
 """
 
-from wraft.transport.webrtc.errors import TransportError, WebRTCUnavailable
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRefused,
@@ -23,11 +22,6 @@ from wraft.transport.webrtc.events import (
     TransportEvent,
 )
 from wraft.transport.webrtc.ice import TURN_ERRORS, IceServer, NetworkPath, usable_servers
-from wraft.transport.webrtc.settings import (
-    MeshSettings,
-    NegotiationSettings,
-    SignallingSettings,
-)
 
 __all__ = [
     "TURN_ERRORS",
@@ -36,16 +30,11 @@ __all__ = [
     "IntroducerRefused",
     "IntroducerState",
     "IntroducerStatus",
-    "MeshSettings",
-    "NegotiationSettings",
     "NetworkPath",
     "NotAuthenticated",
     "PeerJoined",
     "PeerLeft",
     "SignalIgnored",
-    "SignallingSettings",
-    "TransportError",
     "TransportEvent",
-    "WebRTCUnavailable",
     "usable_servers",
 ]

@@ -9,74 +9,26 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
-from typing import Generic, TypeVar
 
-from wraft.transport.common import PeerStats
+from wraft.transport.common import LinkSettings, PeerStats
+from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.mesh import Mesh
-from wraft.transport.webrtc.settings import MeshSettings
+from wraft.transport.webrtc.mesh.peer_links import Peering, WebRTCConnection
 from wraft.transport.webrtc.signalling.addresses import (
     ADDRESS_DESCRIPTION,
     address_with_token,
+    is_broker_address,
     is_introducer_address,
 )
-from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
-
-
-class AsyncioBackend(ABC):
-    """A `Backend` whose timer is the running event loop's. Subclasses add the rest."""
-
-    mesh: Mesh
-    access_token: AccessToken | None = None
-
-    def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        self._timer: asyncio.TimerHandle | None = None
-        self._wakes_at = 0.0
-
-    @abstractmethod
-    def open_socket(self, address: str, owner: SocketOwner) -> Socket:
-        """See `Backend`."""
-
-    @abstractmethod
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
-        """See `Backend`."""
-
-    def open_with_token(self, address: str, owner: SocketOwner, open_socket: OpenSocket) -> Socket:
-        """Open a WebSocket, with a token if there is a function that gets one."""
-        if self.access_token is None:
-            return open_socket(address, owner)
-        return TokenSocket(address, owner, self.access_token, open_socket)
-
-    def wake_at(self, when: float) -> None:
-        """See `Backend`."""
-        if self._timer is not None:
-            if self._wakes_at <= when:
-                return  # waking too early does no harm, and costs less than a new timer
-            self._timer.cancel()
-        self._wakes_at = when
-        self._timer = self._loop.call_later(max(0.0, when - time.monotonic()), self._wake)
-
-    def stop(self) -> None:
-        """Cancel the timer."""
-        if self._timer is not None:
-            self._timer.cancel()
-            self._timer = None
-
-    def _wake(self) -> None:
-        self._timer = None
-        self.mesh.tick()
-
+from wraft.transport.webrtc.signalling.frames import OpenSocket, Socket, SocketOwner
 
 _ICE_URL = re.compile("(stun|turn)s?:.")
 
-BackendT = TypeVar("BackendT", bound=AsyncioBackend)
 
-
-class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT]):
+class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     """A mesh of data channels with all other members of a cluster.
 
     It has the methods of wraft.core's `Transport`, `FencingTransport` and `SelectiveTransport`. Use
@@ -90,7 +42,9 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
     :param access_token: gets a token for introducers that need one, before each connection; see
         docs/how_to/protect_the_introducer.md
     :param on_event: called with each event; must not raise
-    :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed.
+    :param settings: the limits and timeouts of each link
+    :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed, or
+        `channel_limit` is too low to refill the channel in time.
     :raises TypeError: another argument has the wrong type.
     """
 
@@ -102,7 +56,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         ice_servers: Sequence[IceServer] = (),
         access_token: AccessToken | None = None,
         on_event: Callable[[TransportEvent], None] | None = None,
-        settings: MeshSettings | None = None,
+        settings: LinkSettings | None = None,
     ) -> None:
         self._introducers = (introducers,) if isinstance(introducers, str) else tuple(introducers)
         if not self._introducers:
@@ -112,20 +66,20 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
                 raise ValueError(f"introducers has {address!r}, not {ADDRESS_DESCRIPTION}")
         for server in ice_servers:
             _check_ice_server(server)
-        if settings is not None and not isinstance(settings, MeshSettings):
-            raise TypeError(f"settings is {settings!r}, but must be a MeshSettings")
-        self._settings = settings or MeshSettings()
-        super().__init__(cluster_key, on_event, self._settings.link.max_payload)
+        if settings is not None and not isinstance(settings, LinkSettings):
+            raise TypeError(f"settings is {settings!r}, but must be a LinkSettings")
+        self._settings = settings or LinkSettings()
+        if (limit := self._settings.channel_limit) <= LOW_THRESHOLD:
+            raise ValueError(f"channel_limit is {limit}, but must be above {LOW_THRESHOLD}")
+        super().__init__(cluster_key, on_event, self._settings.max_payload)
         self._ice_servers = tuple(ice_servers)
         self._access_token = access_token
-        self._backend: BackendT | None = None
+        self._timer: asyncio.TimerHandle | None = None
+        self._wakes_at = 0.0
+        self._closing: set[asyncio.Task[None]] = set()
         self._needed: frozenset[str] | None = None
         self._accepts_others = True
         self._excluded: frozenset[str] = frozenset()
-
-    @abstractmethod
-    def _make_backend(self) -> BackendT:
-        """Make the backend of this platform."""
 
     async def start(
         self,
@@ -142,14 +96,15 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         :raises ValueError: `node_id` is malformed.
         """
         callbacks = self._prepare_start(node_id, deliver, peers_changed)
-        backend = self._backend = self._make_backend()
-        backend.access_token = self._access_token
-        self._mesh = backend.mesh = Mesh(
+        self._loop = asyncio.get_running_loop()
+        self._mesh = Mesh(
             node_id,
             self._cluster_key,
             self._introducers,
-            backend,
             callbacks,
+            open_socket=self._open_socket,
+            connect=self._connect,
+            wake_at=self._wake_at,
             clock=time.monotonic,
             rng=SystemRandom(),
             history=self._history,
@@ -182,37 +137,83 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         """End the link to a peer as if it had failed; it is made again. False: there is none."""
         return self._mesh is not None and self._mesh.drop(peer)
 
-    @abstractmethod
     async def stop(self) -> None:
-        """Leave the cluster's room and close everything. Idempotent."""
+        """Leave the cluster's room, and wait until all tasks and sockets are gone. Idempotent.
+
+        No callback is called after this has begun. It takes at most two seconds, and in a process
+        five more if a STUN or TURN server does not answer. If it is cancelled, the rest continues.
+        """
+        self.leave()
+        while self._closing:
+            await asyncio.wait(self._closing)
 
     def leave(self) -> None:
         """Stop without waiting, for example in a page's `pagehide` event. Idempotent.
 
         What takes longer is done by the event loop, if it continues to run.
         """
-        if self._mesh is not None and self._backend is not None:
+        if self._mesh is not None:
             self._mesh.stop()
-            self._backend.stop()
+        if self._timer is not None:
+            self._timer.cancel()
 
     @property
     def introducer_state(self) -> IntroducerState:
         """The state of the best connection to an introducer. Links do not depend on it."""
-        return self._mesh.introducers.state if self._mesh else IntroducerState.CONNECTING
+        return self._mesh.best_introducer.state if self._mesh else IntroducerState.CONNECTING
 
     @property
     def introducers(self) -> tuple[IntroducerStatus, ...]:
         """The state of each introducer; none before `start`."""
-        return self._mesh.introducers.statuses if self._mesh else ()
+        return tuple(one.status for one in self._mesh.introducers) if self._mesh else ()
 
     @property
     def problem(self) -> str | None:
         """Why no introducer works, as a sentence for a user; None if one does."""
-        return self._mesh.introducers.problem if self._mesh else None
+        return self._mesh.best_introducer.problem if self._mesh else None
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
         return self._mesh.stats() if self._mesh else {}
+
+    # ----------------------------------------------------------------------------- the mesh's I/O
+
+    @abstractmethod
+    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
+        """See `Connect`."""
+
+    @abstractmethod
+    def _open_websocket(self, address: str, owner: SocketOwner) -> Socket:
+        """Open a connection to an introducer."""
+
+    @abstractmethod
+    def _open_broker_socket(self, address: str, owner: SocketOwner) -> Socket:
+        """Open a connection to an MQTT broker, which speaks to `owner` like an introducer."""
+
+    def _open_socket(self, address: str, owner: SocketOwner) -> Socket:
+        if is_broker_address(address):
+            return self._open_broker_socket(address, owner)
+        if self._access_token is None:
+            return self._open_websocket(address, owner)
+        return TokenSocket(address, owner, self._access_token, self._open_websocket)
+
+    def _track(self, closing: asyncio.Task[None]) -> None:
+        """Let `stop` wait for a task that closes a socket or a connection."""
+        self._closing.add(closing)
+        closing.add_done_callback(self._closing.discard)
+
+    def _wake_at(self, when: float) -> None:
+        if self._timer is not None:
+            if self._wakes_at <= when:
+                return  # waking too early does no harm, and costs less than a new timer
+            self._timer.cancel()
+        self._wakes_at = when
+        self._timer = self._loop.call_later(max(0.0, when - time.monotonic()), self._wake)
+
+    def _wake(self) -> None:
+        self._timer = None
+        if self._mesh is not None:
+            self._mesh.tick()
 
 
 def _check_ice_server(server: IceServer) -> None:
@@ -228,7 +229,6 @@ def _check_ice_server(server: IceServer) -> None:
 
 AccessToken = Callable[[], Awaitable[str]]
 """Gets a new token; "" if there is none. An introducer that needs one then says so."""
-OpenSocket = Callable[[str, SocketOwner], Socket]
 
 _log = logging.getLogger("wraft.transport.webrtc")
 

@@ -1,4 +1,4 @@
-"""`mesh.backend.WebRTCConnection` in a browser: an RTCPeerConnection with one data channel.
+"""`WebRTCConnection` in a browser: an RTCPeerConnection with one data channel.
 
 The channel is negotiated, with id 0: both sides make it and set their handlers before anything can
 arrive (RFC 8832 describes the alternative, which needs an additional message).
@@ -15,29 +15,20 @@ from pyodide.ffi import JsException, to_js
 
 from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers, frames
-from wraft.transport.webrtc.browser.js_types import (
-    DataChannel,
-    IceErrorEvent,
-    IceEvent,
-    PeerConnection,
-    Window,
-)
 from wraft.transport.webrtc.ice import IceServer, NetworkPath, explain_turn_error, path_of
-from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
 
-_window: Window = js
-
 
 def to_object(value: object) -> Any:
     """Convert a value to a JavaScript value. A dict or Struct becomes an object."""
-    return to_js(msgspec.to_builtins(value), dict_converter=_window.Object.fromEntries)
+    return to_js(msgspec.to_builtins(value), dict_converter=js.Object.fromEntries)
 
 
 class BrowserConnection:
-    """See `mesh.backend.WebRTCConnection`.
+    """See `WebRTCConnection`.
 
     :raises OSError: the browser rejects the ICE servers, or makes no more connections.
     """
@@ -50,9 +41,9 @@ class BrowserConnection:
         self._handlers = EventHandlers()
         try:
             configuration = to_object({"iceServers": list(ice_servers)})
-            self._connection: PeerConnection = _window.RTCPeerConnection.new(configuration)
+            self._connection = js.RTCPeerConnection.new(configuration)
             options = to_object({"negotiated": True, "id": 0, "ordered": True})
-            self._channel: DataChannel = self._connection.createDataChannel(_LABEL, options)
+            self._channel = self._connection.createDataChannel(_LABEL, options)
         except JsException as error:
             raise OSError(f"the browser made no connection: {error}") from error
         self._channel.binaryType = "arraybuffer"
@@ -83,7 +74,7 @@ class BrowserConnection:
 
     def buffered(self) -> int:
         """See `link.Channel`."""
-        return self._channel.bufferedAmount
+        return int(self._channel.bufferedAmount)
 
     async def path(self) -> NetworkPath | None:
         """Return the network path to the peer; None while the browser does not know it."""
@@ -91,7 +82,7 @@ class BrowserConnection:
             report = await self._connection.getStats()
         except JsException:
             return None  # the connection was closed
-        return path_of(_window.JSON.stringify(_window.Object.fromEntries(report)))
+        return path_of(js.JSON.stringify(js.Object.fromEntries(report)))
 
     def _on_frame(self, size: int) -> None:
         self._peering.receive(self._memory[:size].tobytes())
@@ -107,18 +98,18 @@ class BrowserConnection:
 
     # ------------------------------------------------------------------------------- the connection
 
-    def _on_candidate(self, event: IceEvent) -> None:
+    def _on_candidate(self, event: Any) -> None:
         found = event.candidate
         if not found or not found.candidate:  # the end of all candidates, or of one kind
             return
-        mid, index = found.sdpMid, found.sdpMLineIndex
+        mid, index = found.sdpMid, found.sdpMLineIndex  # JavaScript's null is not None
         self._peering.on_local_candidate(
             found.candidate,
             mid if isinstance(mid, str) else None,
             index if isinstance(index, int) else None,
         )
 
-    def _on_candidate_error(self, event: IceErrorEvent) -> None:
+    def _on_candidate_error(self, event: Any) -> None:
         if isinstance(event.url, str) and event.url.startswith("turn"):
             self._peering.hint = explain_turn_error(event.url, event.errorCode, event.errorText)
 
@@ -128,24 +119,24 @@ class BrowserConnection:
             self._end(f"the connection is {self._connection.connectionState}")
 
     def make_offer(self) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(self._describe)
 
     def make_answer(self, sdp: str) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(lambda: self._take_description("offer", sdp))
         self._run_later(self._describe)
 
     def take_answer(self, sdp: str) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(lambda: self._take_description("answer", sdp))
 
     def take_candidate(self, candidate: Candidate) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(lambda: self._add_candidate(candidate))
 
     def close(self) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         if self._closed:
             return
         self._closed = True

@@ -8,7 +8,8 @@ from typing import Any
 from pyodide.code import run_js
 from pyodide.ffi import create_proxy
 
-from wraft.transport.webrtc.browser.js_types import DataChannel, Proxy
+Proxy = Any
+"""A Python function that JavaScript can call until its `destroy` is called."""
 
 
 def make_caller(argument: str) -> Callable[[Proxy], Any]:
@@ -144,7 +145,7 @@ class Frames:
         self.memory = memoryview(memory)
         self._script: Any = run_js(_SCRIPT)(create_proxy(memory))
 
-    def sender(self, channel: DataChannel) -> Callable[[int], object]:
+    def sender(self, channel: object) -> Callable[[int], object]:
         """Return a function that sends the first bytes of the memory. It raises as `send` does."""
         send: Callable[[int], object] = self._script.sender(channel)
         return send

@@ -15,13 +15,10 @@ import js
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.webrtc.browser.js_types import JsBytes, Window
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, BrokerSocket, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress
 from wraft.transport.webrtc.signalling.frames import SocketOwner
-
-_window: Window = js
 
 _KEEP_ALIVE = 20
 """Seconds between two pings. After one and a half of them the broker publishes the last will."""
@@ -92,15 +89,15 @@ class _Cipher:
         self._cipher = cipher
 
     async def encrypt(self, data: bytes, context: bytes) -> bytes:
-        sealed: JsBytes = await self._cipher.encrypt(to_js(data), to_js(context))
-        return sealed.to_bytes()
+        sealed = await self._cipher.encrypt(to_js(data), to_js(context))
+        return bytes(sealed.to_bytes())
 
     async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
         try:
-            opened: JsBytes = await self._cipher.decrypt(to_js(data), to_js(context))
+            opened = await self._cipher.decrypt(to_js(data), to_js(context))
         except JsException:
             return None
-        return opened.to_bytes()
+        return bytes(opened.to_bytes())
 
 
 class _BrokerConnection:
@@ -151,7 +148,7 @@ class _Platform:
             mqtt = await _load_client()
             client = _open(
                 mqtt,
-                to_js(login, dict_converter=_window.Object.fromEntries),
+                to_js(login, dict_converter=js.Object.fromEntries),
                 _KEEP_ALIVE,
                 last_will.topic,
                 handler,

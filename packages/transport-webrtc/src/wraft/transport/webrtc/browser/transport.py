@@ -1,69 +1,58 @@
 """`BrowserTransport`: the transport of a member in a browser window."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 import js
 from pyodide.ffi import JsException, create_proxy
 
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers
-from wraft.transport.webrtc.browser.js_types import JsBytes, WebSocket, Window
-from wraft.transport.webrtc.errors import WebRTCUnavailable
 from wraft.transport.webrtc.ice import IceServer, NetworkPath
-from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.signalling.addresses import is_broker_address
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
-from wraft.transport.webrtc.transport import AsyncioBackend, MeshTransport
-
-_window: Window = js
+from wraft.transport.webrtc.transport import MeshTransport
 
 
-class _Backend(AsyncioBackend):
-    """`mesh.backend.Backend` in a browser."""
-
-    def __init__(self, cluster_key: str) -> None:
-        super().__init__()
-        self._cluster_key = cluster_key
-        # Not `window.ononline`, which the page or another member in it may use.
-        self._online = create_proxy(self._on_online)
-        js.addEventListener("online", self._online)
-
-    def stop(self) -> None:
-        super().stop()
-        if self._online is not None:
-            js.removeEventListener("online", self._online)
-            self._online.destroy()
-            self._online = None
-
-    def open_socket(self, address: str, owner: SocketOwner) -> Socket:
-        if is_broker_address(address):
-            from wraft.transport.webrtc.browser.mqtt import open_broker_socket  # noqa: PLC0415  few pages
-
-            return open_broker_socket(address, self._cluster_key, owner)
-        return self.open_with_token(address, owner, BrowserSocket)
-
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> BrowserConnection:
-        return BrowserConnection(peering, ice_servers)
-
-    def _on_online(self, _event: object) -> None:
-        self.mesh.on_network_changed()
+class WebRTCUnavailable(Exception):
+    """The browser has no WebRTC. The message is written for the user of a page."""
 
 
-class BrowserTransport(MeshTransport[_Backend]):
+class BrowserTransport(MeshTransport):
     """The transport of a member in a browser window. See `MeshTransport` for its methods.
 
     It runs in the page's main thread, and calls `deliver` in the event of each message. `start`
     raises `WebRTCUnavailable` if the browser has no WebRTC.
     """
 
-    def _make_backend(self) -> _Backend:
-        if not hasattr(_window, "RTCPeerConnection"):
+    _online: Any = None
+    """The proxy of the listener to the browser's `online` event."""
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """See `MeshTransport`."""
+        if not hasattr(js, "RTCPeerConnection"):
             raise WebRTCUnavailable(
                 "This browser has no WebRTC, or it is switched off, so this window cannot connect"
                 " to the others. Use a current Chromium, Firefox or Safari, and allow WebRTC."
             )
-        return _Backend(self._cluster_key)
+        await super().start(node_id, deliver, peers_changed)
+        # Not `window.ononline`, which the page or another member in it may use.
+        self._online = create_proxy(self._on_online)
+        js.addEventListener("online", self._online)
+
+    def leave(self) -> None:
+        """See `MeshTransport`."""
+        super().leave()
+        if self._online is not None:
+            js.removeEventListener("online", self._online)
+            self._online.destroy()
+            self._online = None
 
     async def paths(self) -> dict[str, NetworkPath]:
         """Return the network path to each connected peer, as far as the browser knows it.
@@ -81,9 +70,24 @@ class BrowserTransport(MeshTransport[_Backend]):
         return found
 
     async def stop(self) -> None:
-        """Leave the cluster's room and close everything. No callback is called afterwards."""
-        self.leave()
+        """See `MeshTransport`."""
+        await super().stop()
         await asyncio.sleep(0)  # the event handlers are destroyed in the next turn of the loop
+
+    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> BrowserConnection:
+        return BrowserConnection(peering, ice_servers)
+
+    def _open_websocket(self, address: str, owner: SocketOwner) -> Socket:
+        return BrowserSocket(address, owner)
+
+    def _open_broker_socket(self, address: str, owner: SocketOwner) -> Socket:
+        from wraft.transport.webrtc.browser.mqtt import open_broker_socket  # noqa: PLC0415  few pages
+
+        return open_broker_socket(address, self._cluster_key, owner)
+
+    def _on_online(self, _event: object) -> None:
+        if self._mesh is not None:
+            self._mesh.on_network_changed()
 
 
 class BrowserSocket:
@@ -92,9 +96,9 @@ class BrowserSocket:
     def __init__(self, url: str, owner: SocketOwner) -> None:
         self._owner = owner
         self._handlers = EventHandlers()
-        self._socket: WebSocket | None = None
+        self._socket: Any = None
         try:
-            self._socket = _window.WebSocket.new(url)
+            self._socket = js.WebSocket.new(url)
         except JsException:
             # The browser rejects the address, for example ws:// from a page of https://. It shows
             # the reason in its console only.
@@ -120,7 +124,7 @@ class BrowserSocket:
     def _on_open(self, _event: object) -> None:
         self._owner.on_opened()
 
-    def _on_message(self, data: JsBytes | str) -> None:
+    def _on_message(self, data: object) -> None:
         if isinstance(data, str):
             self._owner.on_received(data)
 

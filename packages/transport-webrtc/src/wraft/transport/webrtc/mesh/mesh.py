@@ -1,22 +1,18 @@
-"""The mesh of one member: executes what the negotiations ask for.
+"""The mesh of one member: joins its room at all introducers, and connects to the peers there.
 
-No I/O and no clock. A `Backend` makes connections and wakes the mesh, and reports here what happens
-to them.
+No I/O and no clock: the transport opens the sockets and connections, and wakes the mesh.
 """
 
 from collections.abc import Callable, Iterable, Sequence
 from random import Random
 
-import msgspec
-
-from wraft.transport.common import LossReason, PeerStats
+from wraft.transport.common import LinkSettings, LossReason, PeerStats
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
 from wraft.transport.webrtc.events import (
-    IntroducerChanged,
-    IntroducerRefused,
+    IntroducerState,
     IntroducerStatus,
     NotAuthenticated,
     PeerJoined,
@@ -25,17 +21,13 @@ from wraft.transport.webrtc.events import (
     TransportEvent,
 )
 from wraft.transport.webrtc.ice import IceServer, usable_servers
-from wraft.transport.webrtc.mesh import peer_negotiation as negotiation
-from wraft.transport.webrtc.mesh.backend import Backend, Peering, WebRTCConnection
-from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.mesh.peer_links import PeerLinks
-from wraft.transport.webrtc.mesh.peer_negotiation import Stage
-from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.settings import MeshSettings
-from wraft.transport.webrtc.signalling import frames as introducer
+from wraft.transport.webrtc.mesh import negotiation
+from wraft.transport.webrtc.mesh.negotiation import MAX_PEERS, Negotiator, Stage
+from wraft.transport.webrtc.mesh.peer_links import Connect, Peering, PeerLinks, WebRTCConnection
+from wraft.transport.webrtc.signalling import frames
+from wraft.transport.webrtc.signalling.client import IntroducerClient
 from wraft.transport.webrtc.signalling.signals import (
     Authenticator,
-    Candidate,
     Wanted,
     read_body,
     write_body,
@@ -45,11 +37,19 @@ _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
 have closed the connection meanwhile, because its pings were not answered."""
 
+_BEST_FIRST = (
+    IntroducerState.JOINED,
+    IntroducerState.CONNECTING,
+    IntroducerState.REFUSED,
+    IntroducerState.LOST,
+)
+
 
 class Mesh:
     """The links of `member` to all others that have the cluster key.
 
-    :param introducers: their addresses
+    :param introducers: their addresses. The member meets every peer that reaches at least one
+    :param wake_at: calls `tick` at this time of the clock. An additional call does no harm
     :param history: the incarnations that the member's storage has recorded; None if it does not
         number them, and then a clone of the member is not detected
     :param ice_servers: STUN and TURN servers beside those that the introducer names
@@ -61,51 +61,65 @@ class Mesh:
         member: str,
         cluster_key: str,
         introducers: Sequence[str],
-        backend: Backend,
         callbacks: Callbacks[TransportEvent],
         *,
+        open_socket: frames.OpenSocket,
+        connect: Connect,
+        wake_at: Callable[[float], None],
         clock: Callable[[], float],
         rng: Random,
+        settings: LinkSettings,
         history: IncarnationHistory | None = None,
         ice_servers: Sequence[IceServer] = (),
-        settings: MeshSettings | None = None,
     ) -> None:
-        settings = settings or MeshSettings()
-        self.member, self._backend = member, backend
+        self.member, self._wake_at = member, wake_at
         self._callbacks, self._clock = callbacks, clock
         self._own_ice_servers = tuple(ice_servers)
         self._report_limiter = ReportLimiter()
         self._authenticator = Authenticator(member, cluster_key)
         self._fence = Fence(member, history, callbacks, self._on_superseded)
-        self.introducers = Introducers(
-            member,
-            room_id(cluster_key),
-            introducers,
-            backend=backend,
-            clock=clock,
-            rng=rng,
-            owner=self,
-            settings=settings.signalling,
-        )
-        self._negotiator = Negotiator(member, rng=rng, settings=settings.negotiation)
+        self._room = Room()
+        self._named_ice_servers: dict[IntroducerClient, Sequence[IceServer]] = {}
+        self.introducers = [
+            IntroducerClient(
+                address,
+                member,
+                room_id(cluster_key),
+                open_socket=open_socket,
+                clock=clock,
+                rng=rng,
+                emit=callbacks.emit,
+                on_frame=self._on_frame,
+                on_disconnected=self._on_disconnected,
+                schedule=self._schedule,
+            )
+            for address in introducers
+        ]
+        self._negotiator = Negotiator(member, rng=rng)
         self._links = PeerLinks(
             member,
-            backend=backend,
-            owner=self,
+            connect=connect,
             negotiator=self._negotiator,
             fence=self._fence,
             callbacks=callbacks,
             clock=clock,
-            settings=settings.link,
-            on_ended=self.schedule,
+            settings=settings,
+            on_ended=self._schedule,
         )
         self._connected = self._links.connected
         self._next_tick: float | None = None
 
+    @property
+    def best_introducer(self) -> IntroducerStatus:
+        """The status of the introducer that works best."""
+        statuses = (introducer.status for introducer in self.introducers)
+        return min(statuses, key=lambda status: _BEST_FIRST.index(status.state))
+
     def start(self) -> None:
         """Connect to the introducers. Call it once."""
-        self.introducers.start()
-        self.schedule()
+        for introducer in self.introducers:
+            introducer.connect()
+        self._schedule()
 
     def send(self, peer: str, payload: bytes) -> bool:
         """Send a message. False: the peer is not connected, or too much waits already."""
@@ -116,12 +130,12 @@ class Mesh:
         """Connect to these peers only: see `MeshTransport.choose_peers`."""
         actions = self._negotiator.choose(self._clock(), needed, accept_others=accept_others)
         self._execute(actions)
-        self.schedule()
+        self._schedule()
 
     def exclude_peers(self, peers: frozenset[str]) -> None:
         """Connect to all but these peers: see `MeshTransport.exclude_peers`."""
         self._execute(self._negotiator.exclude(self._clock(), peers))
-        self.schedule()
+        self._schedule()
 
     def drop(self, peer: str) -> bool:
         """End the link to a peer as if it had failed. False: there is none."""
@@ -142,20 +156,22 @@ class Mesh:
         """Leave the room and close everything at once. No callback is called afterwards."""
         if self._callbacks.stopped:
             return
-        self.introducers.leave()
+        for introducer in self.introducers:
+            introducer.leave()
         self._callbacks.stopped = True
         self._links.close()
 
-    # -------------------------------------------------------------------- reports of the backend
+    # ------------------------------------------------------------------ reports of the transport
 
     def on_network_changed(self) -> None:
         """Try again at once what failed, because the network changed or is back."""
         if self._callbacks.stopped:
             return
         now = self._clock()
-        self.introducers.reconnect()
+        for introducer in self.introducers:
+            introducer.reconnect()
         self._execute(self._negotiator.retry_soon(now))
-        self.schedule()
+        self._schedule()
 
     def tick(self) -> None:
         """Do what is due. An additional call does no harm."""
@@ -163,84 +179,71 @@ class Mesh:
             return
         now = self._clock()
         if self._next_tick is not None and now - self._next_tick > _SUSPENDED:
-            self.introducers.reconnect()
-        self.introducers.tick(now)
+            for introducer in self.introducers:
+                introducer.reconnect()
+        for introducer in self.introducers:
+            introducer.tick(now)
         self._execute(self._negotiator.tick(now))
         self._fence.tick(now)
         self._links.tick(now)
-        self.schedule()
+        self._schedule()
 
-    def on_local_description(self, peering: Peering, sdp: str) -> None:
-        """Take the offer or answer of a connection."""
-        self._execute(self._negotiator.on_local_description(peering.peer, peering.offer, sdp))
-
-    def on_local_candidate(self, peering: Peering, candidate: Candidate) -> None:
-        """Take an ICE candidate of a connection."""
-        self._execute(self._negotiator.on_local_candidate(peering.peer, candidate))
-
-    def schedule(self) -> None:
-        """Let the backend wake the mesh when the next thing is due."""
+    def _schedule(self) -> None:
+        """Let the transport wake the mesh when the next thing is due."""
         deadlines = (
-            self.introducers.deadline,
+            *(introducer.deadline for introducer in self.introducers),
             self._negotiator.deadline,
             self._fence.deadline,
             self._links.deadline,
         )
         self._next_tick = min((time for time in deadlines if time is not None), default=None)
         if self._next_tick is not None and not self._callbacks.stopped:
-            self._backend.wake_at(self._next_tick)
+            self._wake_at(self._next_tick)
 
     def _on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
         self._links.yield_to(own, newer, self.stop)
 
     # ------------------------------------------------------------------ reports of the introducers
 
-    def on_found(self, peers: Sequence[str]) -> None:
-        """See `IntroducersOwner`."""
-        for peer in peers:
-            self._callbacks.emit(PeerJoined(peer))
-        self._execute(self._negotiator.on_found(self._clock(), peers))
-        self._request_offers(peers)
-
-    def on_rerouted(self, peers: Sequence[str]) -> None:
-        """See `IntroducersOwner`."""
-        self._execute(self._negotiator.on_found(self._clock(), peers))
-
-    def on_unreachable(self, peers: Sequence[str]) -> None:
-        """See `IntroducersOwner`."""
-        self._negotiator.on_unreachable(peers)
-
-    def on_introducer_changed(self, status: IntroducerStatus) -> None:
-        """See `IntroducersOwner`."""
-        self._callbacks.emit(IntroducerChanged(*msgspec.structs.astuple(status)))
-
-    def on_introducer_refusal(self, address: str, refusal: introducer.Refusal) -> None:
-        """See `IntroducersOwner`."""
-        self._callbacks.emit(
-            IntroducerRefused(address, refusal.code, refusal.message, refusal.fatal)
-        )
-
-    def on_invalid_frame(self, reason: str) -> None:
-        """See `IntroducersOwner`."""
-        self._callbacks.emit(SignalIgnored("introducer", reason))
-
-    def on_introducer_frame(self, frame: introducer.ServerFrame) -> None:
-        """See `IntroducersOwner`."""
+    def _on_frame(self, introducer: IntroducerClient, frame: frames.ServerFrame) -> None:
+        now, room = self._clock(), self._room
         match frame:
-            case introducer.Joined(member):
-                self._callbacks.emit(PeerJoined(member))
-                self._execute(self._negotiator.on_joined(self._clock(), member))
-            case introducer.Left(member, reason):
-                self._callbacks.emit(PeerLeft(member, reason))
-                self._execute(self._negotiator.on_left(member, reason))
-            case introducer.Signal(sender, body):
-                self._on_signal(self._clock(), sender, body)
+            case frames.Welcome(members, ice_servers):
+                self._named_ice_servers[introducer] = ice_servers
+                peers = [peer for peer in members if room.add(introducer, peer)]
+                for peer in peers:
+                    self._callbacks.emit(PeerJoined(peer))
+                self._execute(self._negotiator.on_found(now, peers))
+                self._request_offers(peers)
+            case frames.IceServers(ice_servers):
+                self._named_ice_servers[introducer] = ice_servers
+            case frames.Joined(peer):
+                if room.add(introducer, peer):
+                    self._callbacks.emit(PeerJoined(peer))
+                    self._execute(self._negotiator.on_joined(now, peer))
+            case frames.Left(peer, reason):
+                if room.remove(introducer, peer):
+                    self._on_left(now, peer, reason)
+            case frames.Signal(sender, body):
+                room.add(introducer, sender)
+                self._on_signal(now, sender, body)
+
+    def _on_left(self, now: float, peer: str, reason: str) -> None:
+        if self._room.route(peer) is None:
+            self._callbacks.emit(PeerLeft(peer, reason))
+            self._execute(self._negotiator.on_left(peer, reason))
+        else:  # It is still at another introducer, but earlier signals may be lost.
+            self._execute(self._negotiator.on_found(now, [peer]))
+
+    def _on_disconnected(self, introducer: IntroducerClient) -> None:
+        room = self._room
+        affected = [peer for peer in room.peers_of(introducer) if room.remove(introducer, peer)]
+        self._negotiator.on_unreachable(peer for peer in affected if room.route(peer) is None)
+        rerouted = [peer for peer in affected if room.route(peer) is not None]
+        self._execute(self._negotiator.on_found(self._clock(), rerouted))
 
     def _request_offers(self, members: Iterable[str]) -> None:
-        """Send `Wanted` to the peers that make the offers: they may have a link to an older start.
-
-        Not to those with whom this member wants no connection: they may admit it.
-        """
+        """Ask the peers that make offers for one: they may be linked to an older incarnation."""
         offerers = [one for one in members if one < self.member and self._negotiator.accepts(one)]
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
@@ -265,23 +268,34 @@ class Mesh:
                 return
             match action:
                 case negotiation.MakeOffer(peer, offer):
-                    peering = self._links.connect(peer, offer, self._ice_servers())
-                    if peering is not None:
+                    if peering := self._connect(peer, offer):
                         peering.connection.make_offer()
                 case negotiation.MakeAnswer(peer, offer, sdp):
-                    peering = self._links.connect(peer, offer, self._ice_servers())
-                    if peering is not None:
+                    if peering := self._connect(peer, offer):
                         peering.connection.make_answer(sdp)
                 case negotiation.SendBody(peer, body):
-                    signed = write_body(self._authenticator.sign(peer, body))
-                    self.introducers.signal(peer, signed)
+                    if introducer := self._room.route(peer):
+                        introducer.signal(peer, write_body(self._authenticator.sign(peer, body)))
                 case negotiation.Ignored(peer, reason):
                     self._callbacks.emit(SignalIgnored(peer, reason))
                 case _:
                     self._execute_on_connection(action)
 
+    def _connect(self, peer: str, offer: str) -> Peering | None:
+        negotiator, execute = self._negotiator, self._execute
+        peering = Peering(
+            peer,
+            offer,
+            send_description=lambda sdp: execute(negotiator.on_local_description(peer, offer, sdp)),
+            send_candidate=lambda found: execute(negotiator.on_local_candidate(peer, found)),
+        )
+        return peering if self._links.connect(peering, self._ice_servers()) else None
+
     def _ice_servers(self) -> Sequence[IceServer]:
-        return tuple(usable_servers((*self._own_ice_servers, *self.introducers.ice_servers)))
+        servers = list(self._own_ice_servers)
+        for named in self._named_ice_servers.values():
+            servers += [server for server in named if server not in servers]
+        return tuple(usable_servers(servers))
 
     def _execute_on_connection(
         self,
@@ -297,6 +311,46 @@ class Mesh:
                 peering.connection.take_candidate(candidate)
             case negotiation.Drop(_, _, reason, detail):
                 self._links.drop(peering, reason, detail)
+
+
+class Room:
+    """The peers in the room, and their routes.
+
+    A peer can be reached through several introducers. Signals take the first one that reported it,
+    until that one fails or reports that the peer left.
+    """
+
+    def __init__(self) -> None:
+        self._routes: dict[str, list[IntroducerClient]] = {}
+
+    def route(self, peer: str) -> IntroducerClient | None:
+        """Return the route that signals to the peer take; None if there is none."""
+        routes = self._routes.get(peer)
+        return routes[0] if routes else None
+
+    def peers_of(self, route: IntroducerClient) -> list[str]:
+        """Return the peers that this route reaches."""
+        return [peer for peer, routes in self._routes.items() if route in routes]
+
+    def add(self, route: IntroducerClient, peer: str) -> bool:
+        """Add a route to a peer. Return whether signals take it."""
+        if peer not in self._routes and len(self._routes) >= MAX_PEERS:
+            return False
+        routes = self._routes.setdefault(peer, [])
+        if route not in routes:
+            routes.append(route)
+        return routes[0] is route
+
+    def remove(self, route: IntroducerClient, peer: str) -> bool:
+        """Remove a route to a peer. Return whether signals took it."""
+        routes = self._routes.get(peer, [])
+        if route not in routes:
+            return False
+        was_used = routes[0] is route
+        routes.remove(route)
+        if not routes:
+            del self._routes[peer]
+        return was_used
 
 
 _INTERVAL = 60.0

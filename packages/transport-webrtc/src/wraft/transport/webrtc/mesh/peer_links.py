@@ -6,6 +6,7 @@ the new link ends; otherwise it replaces the other one. An older incarnation is 
 """
 
 from collections.abc import Callable, Sequence
+from typing import Protocol
 
 from wraft.transport.common import (
     ConnectionFailed,
@@ -17,12 +18,12 @@ from wraft.transport.common import (
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.incarnations import Comparison
-from wraft.transport.common.link import LEAVING, Link
+from wraft.transport.common.link import LEAVING, Channel, Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.webrtc.events import TransportEvent
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
-from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
+from wraft.transport.webrtc.mesh.negotiation import Negotiator
+from wraft.transport.webrtc.signalling.signals import Candidate
 
 _NETWORK_FAILURES = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 """Failures that a missing TURN server can explain."""
@@ -33,10 +34,98 @@ _NO_TURN_SERVER = (
 )
 
 
+class WebRTCConnection(Channel, Protocol):
+    """A WebRTC connection with one data channel.
+
+    It executes requests in order, after the call has returned. It reports failures to
+    `Peering.on_ended` and never raises.
+    """
+
+    def make_offer(self) -> None:
+        """Make an offer and report it to `Peering.on_local_description`."""
+
+    def make_answer(self, sdp: str) -> None:
+        """Take the peer's offer, make an answer and report it to `Peering.on_local_description`."""
+
+    def take_answer(self, sdp: str) -> None:
+        """Take the peer's answer."""
+
+    def take_candidate(self, candidate: Candidate) -> None:
+        """Take an ICE candidate of the peer. An unusable one is ignored."""
+
+    def close(self) -> None:
+        """Close everything and report nothing any more. Idempotent."""
+
+
+class Peering:
+    """A connection to a peer, and the link over it. The connection reports here."""
+
+    __slots__ = (
+        "_send_candidate",
+        "_send_description",
+        "connection",
+        "hint",
+        "link",
+        "offer",
+        "peer",
+        "receive",
+    )
+
+    receive: Callable[[bytes], None]
+    """Takes each frame of the channel."""
+
+    def __init__(
+        self,
+        peer: str,
+        offer: str,
+        *,
+        send_description: Callable[[str], None],
+        send_candidate: Callable[[Candidate], None],
+    ) -> None:
+        self._send_description = send_description
+        self._send_candidate = send_candidate
+        self.peer = peer
+        self.offer = offer
+        """The id of the offer that began the connection."""
+        self.hint: str | None = None
+        """A possible cause, as a sentence for a user, in case that the attempt fails. The
+        connection may set it."""
+
+    def attach(self, connection: WebRTCConnection, link: Link) -> None:
+        """Set the connection and its link."""
+        self.connection = connection
+        self.link = link
+        self.receive = link.receive  # without a call in between: this is the hot path
+
+    def on_local_description(self, sdp: str) -> None:
+        """Take the offer or answer that was requested."""
+        self._send_description(sdp)
+
+    def on_local_candidate(self, candidate: str, mid: str | None, index: int | None) -> None:
+        """Take an ICE candidate of this side."""
+        self._send_candidate(Candidate(self.offer, candidate, mid, index))
+
+    def on_opened(self) -> None:
+        """The channel is open."""
+        self.link.on_opened()
+
+    def on_drained(self) -> None:
+        """Less than `LinkSettings.channel_limit` is in the channel."""
+        self.link.on_drained()
+
+    def on_ended(self, detail: str) -> None:
+        """The channel or the connection ended, or could not be made."""
+        self.link.end(LossReason.CLOSED, detail)
+
+
+Connect = Callable[[Peering, Sequence[IceServer]], WebRTCConnection]
+"""Makes a connection, which reports to the peering only after this has returned. Raises `OSError`
+with the reason if none can be made."""
+
+
 class PeerLinks(LinkTable[Peering]):
     """The links over WebRTC. Makes their connections, and tells the negotiator about them.
 
-    :param owner: sends to the peers what the connections report
     :param on_ended: called when a link ended by itself; a deadline may have changed then
     """
 
@@ -44,8 +133,7 @@ class PeerLinks(LinkTable[Peering]):
         self,
         member: str,
         *,
-        backend: Backend,
-        owner: PeeringOwner,
+        connect: Connect,
         negotiator: Negotiator,
         fence: Fence,
         callbacks: Callbacks[TransportEvent],
@@ -61,29 +149,28 @@ class PeerLinks(LinkTable[Peering]):
             settings=settings,
         )
         self.deadline: float | None = None
-        self._backend = backend
-        self._owner = owner
+        self._connect = connect
         self._negotiator = negotiator
         self._ended = on_ended
         self._attempts: dict[str, Peering] = {}
         """The connections whose links are not connected yet. Then they move to `current`."""
 
-    def connect(self, peer: str, offer: str, ice_servers: Sequence[IceServer]) -> Peering | None:
-        """Make a connection and its link. None if the backend cannot: then that is reported."""
-        peering = Peering(self._owner, peer, offer)
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> bool:
+        """Make a connection and its link. False if the platform cannot, which is reported."""
+        peer = peering.peer
         if not any(server.is_relay() for server in ice_servers):
             peering.hint = _NO_TURN_SERVER
         try:
-            connection = self._backend.connect(peering, ice_servers)
+            connection = self._connect(peering, ice_servers)
         except OSError as error:
-            self._negotiator.on_lost(self._clock(), peer, offer)
+            self._negotiator.on_lost(self._clock(), peer, peering.offer)
             self._callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
-            return None
-        peering.attach(connection, self._make_link(peering.peer, connection))
-        self._attempts[peering.peer] = peering
+            return False
+        peering.attach(connection, self._make_link(peer, connection))
+        self._attempts[peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
-        return peering
+        return True
 
     def find(self, peer: str, offer: str) -> Peering | None:
         """Return the connection of this offer, unless it has ended."""

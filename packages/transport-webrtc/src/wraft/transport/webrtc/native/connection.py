@@ -1,4 +1,4 @@
-"""`mesh.backend.WebRTCConnection` in a process: an aiortc connection with one data channel.
+"""`WebRTCConnection` in a process: an aiortc connection with one data channel.
 
 The channel is negotiated, with id 0, as in a browser.
 """
@@ -13,7 +13,7 @@ from aiortc.sdp import candidate_from_sdp
 
 from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.native.corrections import (
     CorrectedAssociation,
     IceChecks,
@@ -28,7 +28,7 @@ _INVALID_FRAME = b""
 
 
 class NativeConnection:
-    """See `mesh.backend.WebRTCConnection`.
+    """See `WebRTCConnection`.
 
     :param on_closing: gets a task when the connection is closed. Wait for it before the event loop
         ends, and do not cancel it: otherwise tasks and sockets are left behind.
@@ -104,24 +104,24 @@ class NativeConnection:
             self._end(f"the connection is {self._connection.connectionState}")
 
     def make_offer(self) -> None:
-        """See `mesh.backend.WebRTCConnection`. All candidates are in the offer."""
+        """See `WebRTCConnection`. All candidates are in the offer."""
         self._run_later(self._describe)
 
     def make_answer(self, sdp: str) -> None:
-        """See `mesh.backend.WebRTCConnection`. All candidates are in the answer."""
+        """See `WebRTCConnection`. All candidates are in the answer."""
         self._run_later(lambda: self._take_description("offer", sdp))
         self._run_later(self._describe)
 
     def take_answer(self, sdp: str) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(lambda: self._take_description("answer", sdp))
 
     def take_candidate(self, candidate: Candidate) -> None:
-        """See `mesh.backend.WebRTCConnection`."""
+        """See `WebRTCConnection`."""
         self._run_later(lambda: self._add_candidate(candidate))
 
     def close(self) -> None:
-        """See `mesh.backend.WebRTCConnection`. A task does it."""
+        """See `WebRTCConnection`. A task does it."""
         if self._closed:
             return
         self._closed = True

@@ -4,19 +4,23 @@ It needs the extra: `wraft-transport-webrtc[native]`.
 """
 
 import asyncio
+import logging
 from collections.abc import Callable, Sequence
-from functools import partial
+from contextlib import suppress
+from typing import Any
 
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.peer_links import Peering
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.signalling.addresses import is_broker_address
 from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
-from wraft.transport.webrtc.transport import AsyncioBackend, MeshTransport
+from wraft.transport.webrtc.transport import MeshTransport
 
 try:
+    from websockets.asyncio.client import ClientConnection, connect
+    from websockets.exceptions import ConnectionClosed, WebSocketException
+
     from wraft.transport.webrtc.native.connection import NativeConnection
-    from wraft.transport.webrtc.native.websocket import NativeSocket
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]
     raise ModuleNotFoundError(
@@ -25,65 +29,121 @@ except ModuleNotFoundError as error:
     ) from error
 
 
-class _Backend(AsyncioBackend):
-    """`mesh.backend.Backend` in a process."""
-
-    def __init__(self, cluster_key: str) -> None:
-        super().__init__()
-        self._cluster_key = cluster_key
-        self._closing: set[asyncio.Task[None]] = set()
-
-    def open_socket(self, address: str, owner: SocketOwner) -> Socket:
-        if is_broker_address(address):
-            return open_broker_socket(address, self._cluster_key, owner, on_closing=self._track)
-        return self.open_with_token(address, owner, partial(NativeSocket, on_closing=self._track))
-
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> NativeConnection:
-        return NativeConnection(peering, ice_servers, on_closing=self._track)
-
-    async def wait_closed(self) -> None:
-        """Wait until the tasks and sockets of everything that was closed are gone."""
-        while self._closing:
-            await asyncio.wait(self._closing)
-
-    def _track(self, closing: "asyncio.Task[None]") -> None:
-        self._closing.add(closing)
-        closing.add_done_callback(self._closing.discard)
-
-
-class NativeTransport(MeshTransport[_Backend]):
+class NativeTransport(MeshTransport):
     """The transport of a member in a process. See `MeshTransport` for its methods.
 
     It connects to browser windows and to other processes. Of `ice_servers` it uses one STUN and one
     TURN server.
     """
 
-    def _make_backend(self) -> _Backend:
-        return _Backend(self._cluster_key)
+    def _connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> NativeConnection:
+        return NativeConnection(peering, ice_servers, on_closing=self._track)
 
-    async def stop(self) -> None:
-        """Leave the cluster's room, and wait until all tasks and sockets are gone. Idempotent.
+    def _open_websocket(self, address: str, owner: SocketOwner) -> Socket:
+        return NativeSocket(address, owner, on_closing=self._track)
 
-        No callback is called after this has begun. It takes at most two seconds, and five more if
-        a STUN or TURN server does not answer. If it is cancelled, the rest continues by itself.
-        """
-        self.leave()
-        if self._backend is not None:
-            await self._backend.wait_closed()
+    def _open_broker_socket(self, address: str, owner: SocketOwner) -> Socket:
+        # The MQTT client takes long to load, and few members need it.
+        from wraft.transport.webrtc.native.mqtt import NativePlatform  # noqa: PLC0415  see above
+
+        key = self._cluster_key
+        return BrokerSocket(address, key, owner, NativePlatform(), on_closing=self._track)
 
 
-def open_broker_socket(
-    address: str,
-    cluster_key: str,
-    owner: SocketOwner,
-    *,
-    on_closing: Callable[[asyncio.Task[None]], None],
-) -> Socket:
-    """Open a connection to an MQTT broker, which speaks to `owner` like an introducer.
+# ------------------------------------------------------------------ the WebSocket to the introducer
 
-    :param on_closing: called with a task that ends when the connection is closed, after `close`
+
+_CLOSE_TIMEOUT = 1.0
+"""Seconds for the last frames and the closing handshake."""
+
+_PING_INTERVAL = 5.0
+"""Seconds between two pings, and for the answer. Without pings a broken connection stays unnoticed
+for minutes, until TCP gives up on the last data."""
+
+# At level DEBUG the library logs every frame, and the content of signals must not get into a log.
+_logger = logging.getLogger("wraft.transport.webrtc.websockets")
+_logger.setLevel(logging.WARNING)
+
+
+class NativeSocket:
+    """A WebSocket that opens by itself, in a task. Is a `Socket`.
+
+    :param on_closing: called with a task that ends when the WebSocket is closed, after `close`
     """
-    # The MQTT client takes long to load, and few members need it.
-    from wraft.transport.webrtc.native.mqtt import NativePlatform  # noqa: PLC0415  see above
 
-    return BrokerSocket(address, cluster_key, owner, NativePlatform(), on_closing=on_closing)
+    def __init__(
+        self,
+        url: str,
+        owner: SocketOwner,
+        *,
+        on_closing: Callable[["asyncio.Task[None]"], None],
+    ) -> None:
+        self._url = url
+        self._owner = owner
+        self._on_closing = on_closing
+        self._is_closing = False
+        self._outgoing: asyncio.Queue[str | None] = asyncio.Queue()
+        """Texts to send; None closes the WebSocket."""
+        self._websocket: ClientConnection | None = None
+        self._task = asyncio.get_running_loop().create_task(self._run())
+
+    def send(self, text: str) -> None:
+        """See `Socket`."""
+        self._outgoing.put_nowait(text)
+
+    def close(self) -> None:
+        """See `Socket`."""
+        if not self._is_closing:
+            self._is_closing = True
+            self._outgoing.put_nowait(None)
+            self._on_closing(asyncio.get_running_loop().create_task(self._finish()))
+
+    async def _finish(self) -> None:
+        if self._websocket is not None:
+            await asyncio.wait({self._task}, timeout=_CLOSE_TIMEOUT)
+            self._websocket.transport.abort()
+        else:
+            self._task.cancel()
+        await asyncio.wait({self._task})
+
+    async def _run(self) -> None:
+        host = loopback_address(self._url)
+        # The library takes `host=None` for this machine, whatever the URL says.
+        options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
+        try:
+            async with connect(
+                self._url,
+                **options,
+                compression=None,
+                close_timeout=_CLOSE_TIMEOUT,
+                ping_interval=_PING_INTERVAL,
+                ping_timeout=_PING_INTERVAL,
+                logger=_logger,
+            ) as websocket:
+                self._websocket = websocket
+                await self._use(websocket)
+        except (OSError, ValueError, WebSocketException):
+            pass  # it closed, or could not be opened
+        except Exception:
+            # Report the end in any case: the mesh tries again only then.
+            _logger.exception("the WebSocket to the introducer failed")
+        if not self._is_closing:
+            self._owner.on_closed()
+
+    async def _use(self, websocket: ClientConnection) -> None:
+        if not self._is_closing:
+            self._owner.on_opened()
+        writer = asyncio.create_task(self._write(websocket))
+        try:
+            async for text in websocket:
+                if isinstance(text, str) and not self._is_closing:
+                    self._owner.on_received(text)
+        finally:
+            writer.cancel()
+            await asyncio.wait({writer})
+
+    async def _write(self, websocket: ClientConnection) -> None:
+        with suppress(ConnectionClosed):
+            while (text := await self._outgoing.get()) is not None:
+                await websocket.send(text)
+            await websocket.close()

@@ -17,7 +17,6 @@ from wraft.transport.webrtc.signalling.frames import (
     RETRY_SOON,
     Refusal,
     ServerFrame,
-    Socket,
     Welcome,
     decode,
 )
@@ -28,7 +27,6 @@ __all__ = [
     "RETRY_SOON",
     "Refusal",
     "ServerFrame",
-    "Socket",
     "Welcome",
     "address_for_room",
     "address_with_token",

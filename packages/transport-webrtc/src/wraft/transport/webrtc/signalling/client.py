@@ -1,229 +1,228 @@
-"""The client of the introducer: joins the room, sends signals, and reconnects.
+"""The client of one introducer: joins the room, sends signals, and reconnects."""
 
-It has no I/O. A backend opens the WebSocket and reports what happens to it. Every method returns
-what to do next, and which frames the introducer has sent.
-"""
+from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Callable
 from random import Random
 from typing import Any
 
 import msgspec
 
 from wraft.transport.common import retry_delay
-from wraft.transport.webrtc.events import IntroducerState
-from wraft.transport.webrtc.settings import SignallingSettings
+from wraft.transport.webrtc.events import (
+    IntroducerChanged,
+    IntroducerRefused,
+    IntroducerState,
+    IntroducerStatus,
+    SignalIgnored,
+    TransportEvent,
+)
+from wraft.transport.webrtc.signalling.addresses import address_for_room, public_address
 from wraft.transport.webrtc.signalling.frames import (
     MAX_FRAME_LENGTH,
     PROTOCOL,
     RETRY_SOON,
+    OpenSocket,
     Refusal,
     ServerFrame,
+    Socket,
     Welcome,
     decode,
 )
 
+JOIN_TIMEOUT = 10.0
+"""Seconds from opening the socket to the welcome."""
+FIRST_DELAY = 0.5
+"""Seconds before the first new attempt; doubled for each further one, up to `MAX_DELAY`."""
+MAX_DELAY = 10.0
+LOST_DELAY = 5.0
+"""If the member was in the room, most likely all clients of the introducer are reconnecting. So the
+first attempts are spread evenly over these seconds, and half of them replace `FIRST_DELAY`."""
+REFUSED_DELAY = 60.0
+"""Seconds before a new attempt after a refusal, for example of a full room."""
+RESET_BACKOFF_AFTER = 10.0
+"""After these seconds in the room, earlier failures are forgotten."""
+
 _UNREACHABLE = "The introducer cannot be reached; trying again. Existing links are not affected."
-
-
-class OpenSocket(msgspec.Struct, frozen=True):
-    """Open a WebSocket. Close an older one, and report nothing about it any more."""
-
-
-class SendText(msgspec.Struct, frozen=True):
-    """Send this text frame."""
-
-    text: str
-
-
-class CloseSocket(msgspec.Struct, frozen=True):
-    """Close the WebSocket, and do not report that it closed."""
-
-
-class StateChanged(msgspec.Struct, frozen=True):
-    """`state` or `problem` changed."""
-
-    state: IntroducerState
-    problem: str | None
-
-
-class InvalidFrame(msgspec.Struct, frozen=True):
-    """A frame of the introducer was ignored."""
-
-    reason: str
-
-
-Action = OpenSocket | SendText | CloseSocket | StateChanged | InvalidFrame | ServerFrame
 
 
 class _Phase(enum.Enum):
     CLOSED = enum.auto()
-    """No WebSocket. The next attempt is at `deadline`; after `leave` there is none."""
+    """No socket. The next attempt is at `deadline`; after `leave` there is none."""
     OPENING = enum.auto()
     JOINING = enum.auto()
     JOINED = enum.auto()
 
 
 class IntroducerClient:
-    """The membership of `member` in one room.
+    """The membership of `member` in one room, at the introducer at `address`. Is a `SocketOwner`.
 
-    The owner executes the returned actions in order, and calls `tick` at `deadline`. `on_opened`,
-    `on_received` and `on_closed` report on the newest WebSocket only.
+    It tries again after every refusal, because otherwise one frame could keep the member away
+    permanently. The owner calls `tick` at `deadline`. Any callback may call `leave`.
 
-    It tries again after every refusal: otherwise one frame would keep the member away for good.
+    :param on_frame: called with the welcome, and with each later frame except refusals
+    :param on_disconnected: called when the client reaches nobody until its next welcome
+    :param schedule: called when a report of the socket may have changed `deadline`
     """
 
     def __init__(
         self,
+        address: str,
         member: str,
         room: str,
         *,
+        open_socket: OpenSocket,
+        clock: Callable[[], float],
         rng: Random,
-        settings: SignallingSettings | None = None,
+        emit: Callable[[TransportEvent], None],
+        on_frame: Callable[[IntroducerClient, ServerFrame], None],
+        on_disconnected: Callable[[IntroducerClient], None],
+        schedule: Callable[[], None],
     ) -> None:
-        self.state = IntroducerState.CONNECTING
-        self.problem: str | None = None
-        """What is wrong, as a sentence for the user of a page."""
-        self.code: str | None = None
-        """The code of the refusal that `problem` describes."""
+        self.status = IntroducerStatus(public_address(address), IntroducerState.CONNECTING)
         self.deadline: float | None = None
-        self._member = member
-        self._room = room
+        self._address = address_for_room(address, room)
+        self._join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": member}
+        self._open_socket = open_socket
+        self._clock = clock
         self._rng = rng
-        self._settings = settings or SignallingSettings()
+        self._emit = emit
+        self._on_frame = on_frame
+        self._on_disconnected = on_disconnected
+        self._schedule = schedule
+        self._socket: Socket
         self._phase = _Phase.CLOSED
         self._failures = 0
-        self._first_delay = self._settings.first_delay
+        self._first_delay = FIRST_DELAY
         self._joined_at = 0.0
 
-    def start(self, now: float) -> list[Action]:
-        """Begin to connect. Call it once."""
-        return self._open(now)
+    def connect(self) -> None:
+        """Begin an attempt. The owner calls this once."""
+        self._phase = _Phase.OPENING
+        self.deadline = self._clock() + JOIN_TIMEOUT
+        self._socket = self._open_socket(self._address, self)
 
-    def on_opened(self) -> list[Action]:
-        """The WebSocket is open."""
-        if self._phase is not _Phase.OPENING:
-            return []
-        self._phase = _Phase.JOINING
-        join = {"type": "join", "protocol": PROTOCOL, "room": self._room, "member": self._member}
-        return [_send(join)]
+    def reconnect(self) -> None:
+        """Connect again immediately, because the network changed and the socket may be dead.
 
-    def on_received(self, now: float, text: str) -> Sequence[Action]:
-        """Take a text frame. An invalid one is ignored."""
-        if len(text) > MAX_FRAME_LENGTH:
-            return [InvalidFrame(f"a frame of {len(text)} characters")]
-        try:
-            frame = decode(text)
-        except msgspec.DecodeError as error:
-            return [InvalidFrame(str(error))]
-        if isinstance(frame, Refusal):
-            return self._refused(now, frame)
-        if isinstance(frame, Welcome):
-            if self._phase is not _Phase.JOINING:
-                return [InvalidFrame("a second welcome")]
-            return self._joined(now, frame)
-        if self._phase is not _Phase.JOINED:
-            return [InvalidFrame("a frame before the welcome")]
-        return [frame]
-
-    def on_closed(self, now: float) -> list[Action]:
-        """The WebSocket closed, or could not be opened."""
-        if self._phase is _Phase.CLOSED:
-            return []
-        return self._retry_later(now)
-
-    def reconnect(self, now: float) -> list[Action]:
-        """Connect anew at once, because the network changed and the WebSocket may be dead.
-
-        Without this a dead WebSocket stays unnoticed for minutes: connected members send nothing on
+        Without this a dead socket stays unnoticed for minutes: connected members send nothing on
         it. After a refusal the client still waits.
         """
-        is_closed = self._phase is _Phase.CLOSED
-        if is_closed and (self.deadline is None or self.state is IntroducerState.REFUSED):
-            return []
+        was_refused = self.status.state is IntroducerState.REFUSED
+        if self._phase is _Phase.CLOSED and (self.deadline is None or was_refused):
+            return
         self._failures = 0
-        self._first_delay = self._settings.first_delay
-        return [*([] if is_closed else [CloseSocket()]), *self._open(now)]
+        self._first_delay = FIRST_DELAY
+        self._close()
+        self.connect()
+        self._on_disconnected(self)
 
-    def signal(self, to: str, body: dict[str, Any]) -> list[Action]:
+    def signal(self, to: str, body: dict[str, Any]) -> None:
         """Send a signal to another member. It is dropped if the client is not in the room."""
-        if self._phase is not _Phase.JOINED:
-            return []
-        return [_send({"type": "signal", "to": to, "body": body})]
+        if self._phase is _Phase.JOINED:
+            self._send({"type": "signal", "to": to, "body": body})
 
-    def leave(self) -> list[Action]:
-        """Leave the room and stop for good."""
-        phase = self._phase
-        self._phase = _Phase.CLOSED
-        self.deadline = None
-        if phase is _Phase.CLOSED:
-            return []
-        leave = [_send({"type": "leave"})] if phase is _Phase.JOINED else []
-        return [*leave, CloseSocket()]
+    def leave(self) -> None:
+        """Leave the room and stop permanently. Idempotent."""
+        if self._phase is _Phase.JOINED:
+            self._send({"type": "leave"})
+        self._close()
 
-    def tick(self, now: float) -> list[Action]:
+    def tick(self, now: float) -> None:
         """Begin the next attempt, or give up one that takes too long."""
         if self.deadline is None or now < self.deadline:
-            return []
+            return
         if self._phase is _Phase.CLOSED:
-            return self._open(now)
-        return [CloseSocket(), *self._retry_later(now)]
-
-    def _open(self, now: float) -> list[Action]:
-        self._phase = _Phase.OPENING
-        self.deadline = now + self._settings.join_timeout
-        return [OpenSocket()]
-
-    def _joined(self, now: float, welcome: Welcome) -> list[Action]:
-        self._phase = _Phase.JOINED
-        self._joined_at = now
-        self.deadline = None
-        return [*self._set_state(IntroducerState.JOINED, None), welcome]
-
-    def _retry_later(self, now: float) -> list[Action]:
-        settings = self._settings
-        was_in_room = self._phase is _Phase.JOINED
-        if was_in_room and now - self._joined_at >= settings.reset_backoff_after:
-            self._failures = 0
-        self._phase = _Phase.CLOSED
-        self._failures += 1
-        if self.state is IntroducerState.REFUSED:
-            # `problem` keeps the reason of the refusal: it is still the best explanation.
-            self.deadline = now + retry_delay(
-                self._rng, 1, settings.slow_delay, settings.slow_delay
-            )
-            return []
-        if was_in_room:
-            self._first_delay = settings.lost_delay / 2
-        if was_in_room and self._failures == 1:
-            delay = self._rng.uniform(0.0, settings.lost_delay)
+            self.connect()
         else:
-            delay = retry_delay(self._rng, self._failures, self._first_delay, settings.max_delay)
-        self.deadline = now + delay
-        if was_in_room:  # nothing is wrong yet, for example if the introducer starts again
-            return self._set_state(IntroducerState.CONNECTING, None)
-        return self._set_state(IntroducerState.LOST, _UNREACHABLE)
+            self._retry_later()
 
-    def _refused(self, now: float, refusal: Refusal) -> list[Action]:
-        if not refusal.fatal or self._phase is _Phase.CLOSED:
-            return [refusal]
-        if refusal.code in RETRY_SOON:
-            return [refusal, CloseSocket(), *self._retry_later(now)]
-        changed = self._set_state(IntroducerState.REFUSED, refusal.message, refusal.code)
-        self._retry_later(now)
-        return [refusal, CloseSocket(), *changed]
+    # ------------------------------------------------------------------------ reports of the socket
+
+    def on_opened(self) -> None:
+        """See `SocketOwner`."""
+        if self._phase is _Phase.OPENING:
+            self._phase = _Phase.JOINING
+            self._send(self._join)
+
+    def on_received(self, text: str) -> None:
+        """See `SocketOwner`. An invalid frame is ignored."""
+        try:
+            frame = self._read(text)
+        except (ValueError, msgspec.DecodeError) as error:
+            self._emit(SignalIgnored("introducer", str(error)))
+            return
+        if isinstance(frame, Refusal):
+            self._on_refusal(frame)
+        else:
+            if isinstance(frame, Welcome):
+                self._phase, self._joined_at, self.deadline = _Phase.JOINED, self._clock(), None
+                self._set_state(IntroducerState.JOINED)
+            self._on_frame(self, frame)
+        self._schedule()
+
+    def on_closed(self) -> None:
+        """See `SocketOwner`."""
+        if self._phase is not _Phase.CLOSED:
+            self._retry_later()
+            self._schedule()
+
+    def _read(self, text: str) -> ServerFrame:
+        if len(text) > MAX_FRAME_LENGTH:
+            raise ValueError(f"a frame of {len(text)} characters")
+        frame: ServerFrame = decode(text)
+        if isinstance(frame, Welcome):
+            if self._phase is not _Phase.JOINING:
+                raise ValueError("a second welcome")
+        elif self._phase is not _Phase.JOINED and not isinstance(frame, Refusal):
+            raise ValueError("a frame before the welcome")
+        return frame
+
+    def _on_refusal(self, refusal: Refusal) -> None:
+        address = self.status.address
+        self._emit(IntroducerRefused(address, refusal.code, refusal.message, refusal.fatal))
+        if refusal.fatal and self._phase is not _Phase.CLOSED:
+            self._retry_later(None if refusal.code in RETRY_SOON else refusal)
+
+    def _retry_later(self, refusal: Refusal | None = None) -> None:
+        """Close the socket, and plan the next attempt."""
+        now, was_in_room = self._clock(), self._phase is _Phase.JOINED
+        # An earlier refusal is still the best explanation of a failure, so its status stays.
+        is_refused = refusal is not None or self.status.state is IntroducerState.REFUSED
+        if was_in_room and now - self._joined_at >= RESET_BACKOFF_AFTER:
+            self._failures = 0
+        self._failures += 1
+        self._close()
+        self.deadline = now + self._next_delay(was_in_room=was_in_room, is_refused=is_refused)
+        self._on_disconnected(self)
+        if refusal is not None:
+            self._set_state(IntroducerState.REFUSED, refusal.message, refusal.code)
+        elif was_in_room:  # nothing is wrong yet, for example if the introducer is restarting
+            self._set_state(IntroducerState.CONNECTING)
+        elif not is_refused:
+            self._set_state(IntroducerState.LOST, _UNREACHABLE)
+
+    def _next_delay(self, *, was_in_room: bool, is_refused: bool) -> float:
+        if is_refused:
+            return retry_delay(self._rng, 1, REFUSED_DELAY, REFUSED_DELAY)
+        if was_in_room:
+            self._first_delay = LOST_DELAY / 2
+            if self._failures == 1:
+                return self._rng.uniform(0.0, LOST_DELAY)
+        return retry_delay(self._rng, self._failures, self._first_delay, MAX_DELAY)
 
     def _set_state(
-        self, state: IntroducerState, problem: str | None, code: str | None = None
-    ) -> list[Action]:
-        if (state, problem) == (self.state, self.problem):
-            return []
-        self.state = state
-        self.problem = problem
-        self.code = code
-        return [StateChanged(state, problem)]
+        self, state: IntroducerState, problem: str | None = None, code: str | None = None
+    ) -> None:
+        if (state, problem) != (self.status.state, self.status.problem):
+            self.status = IntroducerStatus(self.status.address, state, problem, code)
+            self._emit(IntroducerChanged(self.status.address, state, problem, code))
 
+    def _send(self, frame: dict[str, Any]) -> None:
+        self._socket.send(msgspec.json.encode(frame).decode())
 
-def _send(frame: dict[str, Any]) -> SendText:
-    return SendText(msgspec.json.encode(frame).decode())
+    def _close(self) -> None:
+        if self._phase is not _Phase.CLOSED:
+            self._socket.close()
+        self._phase, self.deadline = _Phase.CLOSED, None

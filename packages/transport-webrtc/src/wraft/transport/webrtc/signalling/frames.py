@@ -3,6 +3,7 @@
 docs/reference/introducer.md has the table.
 """
 
+from collections.abc import Callable
 from typing import Annotated, Any, Protocol
 
 import msgspec
@@ -103,3 +104,7 @@ class Socket(Protocol):
 
     def close(self) -> None:
         """Close after everything that was sent, and report nothing any more. Idempotent."""
+
+
+OpenSocket = Callable[[str, SocketOwner], Socket]
+"""Opens a socket at an address. It reports to its owner only after this has returned."""

@@ -103,7 +103,7 @@ class Authenticator:
     cluster key. docs/reference/webrtc.md has the algorithm for other programs, with an example.
 
     A MAC does not tell one holder of the cluster key from another, or an old signal from a new one.
-    So a signal only begins or ends an attempt to connect: see `mesh/peer_negotiation.py`.
+    So a signal only begins or ends an attempt to connect: see `mesh/negotiation.py`.
 
     :raises ValueError: the cluster key is malformed.
     """

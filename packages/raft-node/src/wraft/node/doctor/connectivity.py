@@ -1,0 +1,571 @@
+"""Checks each step of connecting to other members over WebRTC, to find the one that fails.
+
+Needs the extra `webrtc`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import socket
+import ssl
+from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from typing import Any, Final, Literal, NamedTuple
+from urllib.parse import urlsplit
+
+import msgspec
+from aioice import stun
+from aioice.turn import TurnTransport, create_turn_endpoint
+from aiortc.rtcicetransport import parse_stun_turn_uri
+from websockets.asyncio.client import ClientConnection, connect
+from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
+from websockets.proxy import get_proxy
+from websockets.uri import parse_uri
+
+from wraft.node.doctor.finding import Finding
+from wraft.node.member.network import explain_refusal
+from wraft.transport.common import new_member_id
+from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.dialing import loopback_address
+from wraft.transport.webrtc import (
+    TURN_ERRORS,
+    IceServer,
+    IntroducerChanged,
+    IntroducerState,
+    TransportEvent,
+)
+from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.signalling import (
+    PROTOCOL,
+    Refusal,
+    Welcome,
+    address_for_room,
+    decode,
+    is_broker_address,
+    parse_broker_address,
+)
+
+
+class StepFailed(Exception):
+    """A step of connecting through an introducer has failed.
+
+    :param step: its name, in a word
+    :param text: what is wrong, as a sentence
+    :param advice: what to do
+    """
+
+    def __init__(self, step: str, text: str, advice: str) -> None:
+        super().__init__(text)
+        self.finding = Finding(step, text, advice)
+
+
+def check_connectivity(url: str, own_ice_servers: Sequence[IceServer] = ()) -> Iterator[Finding]:
+    """Check each step, up to the first one without which the next ones must fail.
+
+    :param own_ice_servers: besides those of the introducer
+    """
+    try:
+        if is_broker_address(url):
+            broker = parse_broker_address(url)
+            yield from _reach_server(broker.url)
+            asyncio.run(enter_room_at_broker(url))
+            named = list(broker.ice_servers)
+            yield Finding("broker", "It admits members.")
+        else:
+            yield from _reach_server(url)
+            named = asyncio.run(_reach_introducer(url))
+            yield Finding("upgrade", "A WebSocket opens.")
+            yield Finding("room", "The introducer answers.")
+        servers = parse_ice_servers([*own_ice_servers, *named])
+        yield from _use_ice_servers(servers)
+        asyncio.run(connect_two_members(url, own_ice_servers))
+        yield Finding("data channel", "Two members on this machine connect to each other.")
+    except StepFailed as failed:
+        yield failed.finding
+
+
+def _reach_server(url: str) -> Iterator[Finding]:
+    server = parse_url(url)
+    proxy = None if server.loopback else get_proxy(parse_uri(url))
+    if proxy is not None:
+        yield Finding("proxy", f"Connections go through the proxy {proxy}.")
+        return
+    yield Finding("name", f"{server.host} has the address {find_address(server)}.")
+    with open_port(server) as connection:
+        yield Finding("port", f"Port {server.port} is open.")
+        if server.uses_tls:
+            check_certificate(server, connection)
+            yield Finding("certificate", "It is valid.")
+
+
+async def _reach_introducer(url: str) -> list[IceServer]:
+    room = secrets.token_hex(32)
+    websocket = await open_websocket(address_for_room(url, room))
+    try:
+        return await enter_room(websocket, room)
+    finally:
+        await websocket.close()
+
+
+def _use_ice_servers(servers: Sequence[IceUrl]) -> Iterator[Finding]:
+    for server in servers:
+        try:
+            if server.is_relay:
+                asyncio.run(use_relay(server))
+                yield Finding(server.step, f"{server.url} relays.")
+            elif server.transport == "udp":
+                yield Finding(server.step, f"{server.url} sees this machine as {ask_stun(server)}.")
+        except StepFailed as failed:
+            yield failed.finding
+    if not any(server.is_relay for server in servers):
+        text = "There is none, so members behind some routers and firewalls do not connect."
+        yield Finding("TURN", text)
+
+
+# --- name, port and certificate -------------------------------------------------------------------
+
+_CONNECT_TIMEOUT: Final = 5.0
+"""Seconds for one step."""
+
+_CERTIFICATE_ERRORS: Final = {
+    9: ("is not valid yet", "Set the clock of this machine."),
+    10: ("has expired", "Renew it, and let the web server load the new one."),
+    18: ("is self-signed, so nothing proves whose it is", ""),
+    19: ("comes from an authority that this machine does not know", ""),
+    20: (
+        "comes from an authority that this machine does not know, or the chain is incomplete",
+        "Let the web server send the whole chain (`fullchain.pem`).",
+    ),
+    62: ("is for another name", "Get one for the name in the URL, or correct the URL."),
+    64: ("is for another address", "Write the server's name in the URL, not its IP address."),
+}
+"""By the codes of OpenSSL (X509_V_ERR_...): what is wrong, and what to do."""
+_GET_A_CERTIFICATE: Final = (
+    "Get a certificate that browsers accept: Caddy does it by itself, certbot for nginx."
+)
+
+
+class Server(NamedTuple):
+    """The server in a URL of an introducer."""
+
+    host: str
+    port: int
+    uses_tls: bool
+    loopback: str | None
+    """Its address if it is this machine, whose names not every resolver knows."""
+
+
+def parse_url(url: str) -> Server:
+    """Return the server of a URL like wss://example.org/v1.
+
+    :raises StepFailed: it is malformed
+    """
+    malformed = StepFailed("URL", f"{url} is no address of an introducer.", "Write wss://HOST/v1.")
+    try:
+        parts = urlsplit(url)
+        uses_tls = parts.scheme == "wss"
+        port = parts.port or (443 if uses_tls else 80)
+    except ValueError:
+        raise malformed from None
+    if not parts.hostname:
+        raise malformed
+    return Server(parts.hostname, port, uses_tls, loopback_address(url))
+
+
+def find_address(server: Server) -> str:
+    """Return the server's IP address.
+
+    :raises StepFailed: its name is unknown
+    """
+    if server.loopback is not None:
+        return server.loopback
+    try:
+        found = socket.getaddrinfo(server.host, server.port, type=socket.SOCK_STREAM)
+    except (OSError, UnicodeError):
+        raise StepFailed(
+            "name",
+            f"The name {server.host} is unknown.",
+            "Correct the name in the URL, or add it to the DNS. If no name works here, this "
+            "machine has no network.",
+        ) from None
+    return str(found[0][4][0])
+
+
+def open_port(server: Server) -> socket.socket:
+    """Open a TCP connection.
+
+    :raises StepFailed: the port is closed
+    """
+    try:
+        return socket.create_connection(
+            (server.loopback or server.host, server.port), _CONNECT_TIMEOUT
+        )
+    except ConnectionRefusedError:
+        text = f"No program listens on port {server.port} of {server.host}."
+        advice = (
+            "Correct the port in the URL, or start the introducer, web server or MQTT broker there."
+        )
+    except TimeoutError:
+        text = f"Port {server.port} of {server.host} does not answer."
+        advice = "Start the machine, and let this TCP port through its firewall."
+    except OSError as error:
+        text = f"{server.host} cannot be reached: {error.strerror or error}."
+        advice = "Check the network of this machine."
+    raise StepFailed("port", text, advice)
+
+
+def check_certificate(server: Server, connection: socket.socket) -> None:
+    """Check that TLS works, and that the certificate is valid.
+
+    :param connection: to the server; it is closed
+    :raises StepFailed: it is not
+    """
+    context = ssl.create_default_context()
+    try:
+        with connection, context.wrap_socket(connection, server_hostname=server.host):
+            return
+    except ssl.SSLCertVerificationError as error:
+        what, advice = _CERTIFICATE_ERRORS.get(
+            error.verify_code, (f"is not valid: {error.verify_message}", "")
+        )
+        text, advice = f"The certificate {what}.", advice or _GET_A_CERTIFICATE
+    except TimeoutError:
+        text = f"Port {server.port} does not answer to TLS."
+        advice = "Correct the port: wss:// normally uses 443."
+    except OSError:
+        text = f"Port {server.port} does not use TLS."
+        advice = (
+            "Correct the port, or write ws:// or mqtt:// if no web server with TLS is in front."
+        )
+    raise StepFailed("certificate", text, advice)
+
+
+# --- an introducer --------------------------------------------------------------------------------
+
+_ROOM_TIMEOUT: Final = 10.0
+"""Seconds for each step."""
+
+_START: Final = "Start the introducer, and let the web server pass on to its port."
+_BROKER: Final = "If it is an MQTT broker, write mqtt in place of ws in the URL."
+_UPGRADE: Final = (
+    "Let the web server pass WebSockets on to the introducer, over HTTP/1.1 and with the headers "
+    "Upgrade and Connection, as the files in deploy/ do."
+)
+_BY_STATUS: Final = {
+    403: ("does not admit this machine", "Change the rules of the web server for this path."),
+    404: (
+        "has no introducer at this path",
+        "Correct the path in the URL, or let the web server pass it on to the introducer.",
+    ),
+    429: (
+        "admits no more connections from this address",
+        "Try again in a minute, or raise --address-attempts of the introducer.",
+    ),
+    502: ("does not reach the introducer", _START),
+    503: ("does not reach the introducer", _START),
+    504: ("gets no response from the introducer", _START),
+}
+"""What the web server does, and what to do, by the status of its response."""
+
+_OTHER_REFUSAL: Final = "Update the older program, or raise the limits (`wraft introducer --help`)."
+
+
+async def open_websocket(url: str) -> ClientConnection:
+    """Open a WebSocket. The caller closes it.
+
+    :raises StepFailed: the server does not open one
+    """
+    host = loopback_address(url)
+    options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
+    try:
+        return await connect(url, **options, compression=None, open_timeout=_ROOM_TIMEOUT)
+    except InvalidStatus as error:
+        status = error.response.status_code
+        what, advice = _BY_STATUS.get(status, ("does not open a WebSocket", _UPGRADE))
+        text = f"The web server {what} (status {status})."
+        raise StepFailed("upgrade", text, advice) from None
+    except (OSError, WebSocketException):
+        other = "wss" if url.startswith("ws:") else "ws"
+        text = "The program that listens there opens no WebSocket."
+        advice = f"Correct the port, or write {other}:// in the URL. {_UPGRADE}"
+        raise StepFailed("upgrade", text, advice) from None
+
+
+async def enter_room(websocket: ClientConnection, room: str) -> list[IceServer]:
+    """Enter a room; return the STUN and TURN servers that the introducer names.
+
+    :raises StepFailed: the introducer refuses, or the program there is another one
+    """
+    join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_member_id()}
+    try:
+        async with asyncio.timeout(_ROOM_TIMEOUT):
+            with suppress(ConnectionClosed):  # after a refusal, which can still be read
+                await websocket.send(msgspec.json.encode(join).decode())
+            frame = decode(await websocket.recv())
+    except (TimeoutError, ConnectionClosed, msgspec.DecodeError, UnicodeError):
+        text = "A program opens WebSockets there, but it is no introducer."
+        raise StepFailed("room", text, f"Correct the address. {_START} {_BROKER}") from None
+    if isinstance(frame, Refusal):
+        reason, advice = explain_refusal(frame.code, frame.message)
+        text = f"The introducer refuses this machine. {reason}"
+        raise StepFailed("room", text, advice or _OTHER_REFUSAL)
+    return frame.ice_servers if isinstance(frame, Welcome) else []
+
+
+# --- an MQTT broker -------------------------------------------------------------------------------
+
+_BROKER_TIMEOUT: Final = 9.0
+"""Seconds. After ten the transport gives up, and reports the same as for a closed connection."""
+
+
+async def enter_room_at_broker(address: str) -> None:
+    """Enter a new room, as a member does.
+
+    :raises StepFailed: the broker does not admit a member
+    """
+    changes: asyncio.Queue[IntroducerChanged] = asyncio.Queue()
+
+    def on_event(event: TransportEvent) -> None:
+        if isinstance(event, IntroducerChanged):
+            changes.put_nowait(event)
+
+    member = NativeTransport(address, new_key(Durability.DISK), on_event=on_event)
+    try:
+        await member.start(new_member_id(), lambda _peer, _message: None, lambda _peers: None)
+        async with asyncio.timeout(_BROKER_TIMEOUT):
+            status = await changes.get()
+    except TimeoutError:
+        text = "The MQTT broker admits this machine, but brings it no messages."
+        advice = "Let its user subscribe and publish to all topics, or to those of `?prefix=`."
+        raise StepFailed("broker", text, advice) from None
+    finally:
+        await member.stop()
+    if status.state is IntroducerState.REFUSED:
+        advice = "Write the user into the address: mqtts://USER:PASSWORD@HOST/mqtt."
+        raise StepFailed("broker", str(status.problem), advice)
+    if status.state is not IntroducerState.JOINED:
+        text = "The program that listens there is no MQTT broker that accepts WebSockets."
+        advice = "Write the port and path of its WebSocket, often 8083, 8084 or 8884 and /mqtt."
+        raise StepFailed("broker", text, advice)
+
+
+# --- the addresses of STUN and TURN servers -------------------------------------------------------
+
+Transport = Literal["udp", "tcp", "tls"]
+
+
+class IceUrl(NamedTuple):
+    """A URL of a STUN or TURN server, with the credentials."""
+
+    url: str
+    is_relay: bool
+    host: str
+    port: int
+    transport: Transport
+    username: str | None
+    credential: str | None
+
+    @property
+    def step(self) -> str:
+        """The name of the step to this server."""
+        return "TURN" if self.is_relay else "STUN"
+
+    def resolve(self) -> tuple[socket.AddressFamily, Any]:
+        """Return the address for a socket.
+
+        :raises StepFailed: the name is unknown
+        """
+        try:
+            found = socket.getaddrinfo(self.host, self.port, type=socket.SOCK_DGRAM)
+        except (OSError, UnicodeError):
+            advice = "Correct the options of the introducer, or add the name to the DNS."
+            text = f"The name in {self.url} is unknown."
+            raise StepFailed(self.step, text, advice) from None
+        return found[0][0], found[0][4]
+
+    def no_response(self) -> StepFailed:
+        """Return the failure of a server that does not respond."""
+        port = f"port {self.port} ({'UDP' if self.transport == 'udp' else 'TCP'})"
+        advice = f"Start it, and let {port} through its firewall."
+        if self.transport == "udp":
+            advice += (
+                " If it responds in other networks, this one blocks UDP. Then members here need a "
+                "TURN server that also uses TLS, like turns:HOST:443?transport=tcp."
+            )
+        return StepFailed(self.step, f"{self.url} does not respond.", advice)
+
+
+def parse_ice_servers(servers: Sequence[IceServer]) -> list[IceUrl]:
+    """Return all URLs.
+
+    :raises StepFailed: one is malformed
+    """
+    return [
+        _parse(server, url)
+        for server in servers
+        for url in ([server.urls] if isinstance(server.urls, str) else server.urls)
+    ]
+
+
+def _parse(server: IceServer, url: str) -> IceUrl:
+    try:
+        parts = parse_stun_turn_uri(url)
+    except ValueError:
+        advice = "Correct it in the options of the introducer: stun:HOST:PORT or turn:HOST:PORT."
+        raise StepFailed("STUN and TURN", f"{url} is malformed.", advice) from None
+    transport: Transport = parts.get("transport", "udp")
+    if parts["scheme"].endswith("s"):
+        transport = "tls"
+    is_relay = parts["scheme"].startswith("turn")
+    return IceUrl(
+        url, is_relay, parts["host"], parts["port"], transport, server.username, server.credential
+    )
+
+
+# --- STUN tells members their public address ------------------------------------------------------
+
+_ATTEMPTS: Final = 6
+_PAUSE: Final = 1.0
+"""Seconds between two attempts."""
+
+
+def ask_stun(server: IceUrl) -> str:
+    """Return the public address of this machine.
+
+    :raises StepFailed: the server does not respond
+    """
+    family, address = server.resolve()
+    request = bytes(stun.Message(stun.Method.BINDING, stun.Class.REQUEST))
+    with socket.socket(family, socket.SOCK_DGRAM) as client:
+        client.settimeout(_PAUSE)
+        for _ in range(_ATTEMPTS):
+            with suppress(OSError, ValueError, KeyError):
+                client.connect(address)
+                client.send(request)
+                response = stun.parse_message(client.recv(2048))
+                return str(response.attributes["XOR-MAPPED-ADDRESS"][0])
+    raise server.no_response()
+
+
+# --- TURN relays between members that cannot connect directly -------------------------------------
+
+_RELAY_TIMEOUT: Final = 6.0
+"""Seconds until the server gives a relayed address, and again until a packet arrives."""
+_INTERVAL: Final = 0.2
+"""Seconds between two packets."""
+
+_UNAUTHORIZED: Final = 401
+
+
+class _End(asyncio.DatagramProtocol):
+    """One of two relayed addresses that send packets to each other."""
+
+    def __init__(self) -> None:
+        self.received = asyncio.Event()
+        self.closed = asyncio.Event()
+
+    def datagram_received(self, data: bytes, addr: Any) -> None:  # noqa: ARG002  (the base class's)
+        self.received.set()
+
+    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002  (the base class's)
+        self.closed.set()
+
+
+async def use_relay(server: IceUrl) -> None:
+    """Send packets between two relayed addresses.
+
+    :raises StepFailed: the server gives no relayed address, or no packet arrives
+    """
+    async with AsyncExitStack() as stack:
+        one, first = await stack.enter_async_context(_relayed_address(server))
+        two, second = await stack.enter_async_context(_relayed_address(server))
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_RELAY_TIMEOUT):
+                while not (first.received.is_set() and second.received.is_set()):
+                    # Each end receives only from addresses to which it has sent.
+                    one.sendto(b"test", two.get_extra_info("sockname"))
+                    two.sendto(b"test", one.get_extra_info("sockname"))
+                    await asyncio.sleep(_INTERVAL)
+                return
+    raise StepFailed(
+        "TURN",
+        f"{server.url} accepts members, but relays no packets.",
+        "Let its relay ports through its firewall (for coturn: UDP, 49152 to 65535). Behind a "
+        "router, set its public address (external-ip). It must also relay to its own address "
+        "(allowed-peer-ip).",
+    )
+
+
+@asynccontextmanager
+async def _relayed_address(server: IceUrl) -> AsyncIterator[tuple[TurnTransport, _End]]:
+    server.resolve()  # an unknown name has its own error
+    try:
+        async with asyncio.timeout(_RELAY_TIMEOUT):
+            transport, end = await create_turn_endpoint(
+                _End,
+                (server.host, server.port),
+                server.username,
+                server.credential,
+                ssl=server.transport == "tls" or None,
+                transport="udp" if server.transport == "udp" else "tcp",
+            )
+    except stun.TransactionFailed as error:
+        raise _explain(server, error.response.error_code or 0) from None
+    except (OSError, stun.TransactionError):  # with TimeoutError
+        raise server.no_response() from None
+    try:
+        yield transport, end
+    finally:
+        transport.close()
+        with suppress(TimeoutError):
+            await asyncio.wait_for(end.closed.wait(), 1)
+
+
+def _explain(server: IceUrl, code: int) -> StepFailed:
+    reason = TURN_ERRORS.get(code, "error")
+    if code == _UNAUTHORIZED:
+        advice = (
+            "Give the TURN server and the introducer the same secret, and set the clocks of both."
+        )
+    else:
+        advice = "See the log of the TURN server, and its limits."
+    return StepFailed("TURN", f"{server.url} refuses to relay: {reason} ({code}).", advice)
+
+
+# --- a data channel -------------------------------------------------------------------------------
+
+_CHANNEL_TIMEOUT: Final = 40.0
+"""Seconds. Servers that do not respond delay each of the two members by five or more, and after 15
+an attempt begins anew."""
+
+
+async def connect_two_members(url: str, ice_servers: Sequence[IceServer]) -> None:
+    """Open a data channel between two members in this process, with a key of their own.
+
+    :param ice_servers: besides those of the introducer
+    :raises StepFailed: they do not connect
+    """
+    key = new_key(Durability.BROWSER)
+    members = [NativeTransport(url, key, ice_servers=ice_servers) for _ in range(2)]
+    connected = asyncio.Event()
+
+    def on_peers(peers: frozenset[str]) -> None:
+        if peers:
+            connected.set()
+
+    try:
+        async with asyncio.timeout(_CHANNEL_TIMEOUT):
+            for member in members:
+                await member.start(new_member_id(), lambda _peer, _message: None, on_peers)
+            await connected.wait()
+    except TimeoutError:
+        raise StepFailed(
+            "data channel",
+            "Two members on this machine do not connect to each other.",
+            "Let UDP between all ports of this machine through its firewall. It also needs a "
+            "network besides the loopback interface.",
+        ) from None
+    finally:
+        for member in members:
+            await member.stop()
