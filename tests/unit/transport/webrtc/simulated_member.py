@@ -10,7 +10,7 @@ from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
 from wraft.transport.common import LinkSettings, LossReason, PeerLost
 from wraft.transport.common.events import Callbacks, SupersededBy
-from wraft.transport.common.incarnations import IncarnationHistory
+from wraft.transport.common.fencing import IncarnationHistory
 from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc.mesh.mesh import Mesh
 from wraft.transport.webrtc.mesh.peer_links import Peering

@@ -13,7 +13,7 @@ from tests.unit.transport.common.link.link_ends import (
     make_connected,
     make_open,
 )
-from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common import LinkSettings, LossReason, link
 from wraft.transport.common.framing import (
     CHUNK,
     MAX_WHOLE,
@@ -40,8 +40,9 @@ def test_a_message_of_any_size_arrives(size: int) -> None:
     assert one.link.buffered == 0
 
 
-def test_a_message_does_not_pass_an_empty_one_that_waits() -> None:
-    one, two = make_connected(LinkSettings(channel_limit=1, overtake_after=3600))
+def test_a_message_does_not_pass_an_empty_one_that_waits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(link, "CHANNEL_LIMIT", 1)
+    one, two = make_connected(LinkSettings(overtake_after=3600))
     one.link.send(LARGE)
     one.link.send(b"")
     while not two.delivered:  # the channel takes one frame at a time
@@ -52,8 +53,11 @@ def test_a_message_does_not_pass_an_empty_one_that_waits() -> None:
     assert two.delivered == [LARGE, b"", b"after it"]
 
 
-def test_only_a_part_of_a_large_message_is_in_the_channel_at_a_time() -> None:
-    one, two = make_connected(LinkSettings(channel_limit=100_000))
+def test_only_a_part_of_a_large_message_is_in_the_channel_at_a_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(link, "CHANNEL_LIMIT", 100_000)
+    one, two = make_connected()
     assert one.link.send(LARGE)
     assert 100_000 <= one.channel.buffered() < 170_000
     assert one.link.buffered >= len(LARGE)

@@ -12,8 +12,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
-from wraft.transport.common.framing import Superseded, encode
-from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.framing import Incarnation, Superseded, encode
 from wraft.transport.webrtc import IntroducerRefused
 
 NAMES = [ONE, TWO, THREE]

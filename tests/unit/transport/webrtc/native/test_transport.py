@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native.transport import NativeTransport
 
@@ -44,10 +43,6 @@ async def test_before_start_and_after_stop_it_sends_nothing() -> None:
         ({"ice_servers": [IceServer([])]}, "ice_servers has .., but must have URLs"),
         ({"on_event": "print"}, "on_event is 'print', but must be a function"),
         ({"settings": {}}, "settings is {}, but must be a LinkSettings"),
-        (
-            {"settings": LinkSettings(channel_limit=65_536)},
-            "channel_limit is 65536, but must be above 65536",
-        ),
     ],
 )
 def test_a_wrong_option_is_rejected(option: dict[str, Any], problem: str) -> None:

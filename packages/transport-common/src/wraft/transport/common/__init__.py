@@ -20,8 +20,8 @@ from wraft.transport.common.events import (
     PeerStats,
     SupersededBy,
 )
+from wraft.transport.common.link import LinkSettings
 from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name, new_member_id
-from wraft.transport.common.settings import LinkSettings
 
 __all__ = [
     "NAME_DESCRIPTION",

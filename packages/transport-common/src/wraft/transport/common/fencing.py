@@ -1,5 +1,11 @@
 """Fencing: when a member runs twice, the older incarnation stops, and the newer one learns of it.
 
+A member runs twice when its storage was cloned: a browser profile, a data directory or a machine.
+Each start of a member is a new incarnation. It has a number, which the storage counts up, and a
+random nonce, because two clones can count to the same number. The incarnation with the higher
+number is the newer one; with equal numbers, the one with the higher nonce is. So all members agree
+on the newest incarnation, in whatever order they learn of them.
+
 A member that is connected to a newer incarnation of a peer sends `Superseded` on the link to the
 older one and ignores all its further messages. Mostly the older incarnation does not exist any
 more: its page was reloaded, or its browser crashed. If it still runs, it answers `Yielded` and
@@ -9,28 +15,113 @@ A newer incarnation also learns of the older ones that its peers have seen (`Ear
 storage has recorded another start in the place of one, or if one still ran, then its storage is a
 clone and may lack entries that the other incarnation acknowledged. So its member stops, too.
 
-Both change the member's journal. So all that gets here must come from an authenticated connection.
+Both change the member's journal. So all that gets here must come from an authenticated connection,
+never from a signal: an introducer or a broker could repeat a statement that was true once.
 """
 
+import enum
 from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
+import msgspec
+
 from wraft.transport.common.events import Callbacks, OlderIncarnationSeen
 from wraft.transport.common.framing import (
+    MAX_EARLIER,
     Earlier,
     FrameError,
+    Incarnation,
     IncarnationFrame,
     Superseded,
     Yielded,
     decode,
     encode,
 )
-from wraft.transport.common.incarnations import Incarnation, IncarnationHistory, IncarnationsSeen
 from wraft.transport.common.link import Channel, Link
 
+_MAX_MEMBERS = 256
 _ANSWER_TIMEOUT = 3.0
 """Seconds that an older incarnation has to answer before its connection is closed."""
+
+
+class IncarnationHistory(msgspec.Struct, frozen=True):
+    """The latest incarnations that a member's storage has recorded.
+
+    `number` is the number of the running one; `nonces` are in order, the running one's last.
+    """
+
+    number: int
+    nonces: tuple[str, ...]
+
+    @property
+    def running(self) -> Incarnation:
+        """The incarnation of this start."""
+        return Incarnation(self.number, self.nonces[-1])
+
+    def lacks(self, older: Incarnation) -> bool:
+        """Whether the storage recorded another incarnation with this number, so it is a clone.
+
+        False for one from before the history: a member can start often without meeting a peer.
+        """
+        place = len(self.nonces) - 1 - (self.number - older.number)
+        return 0 <= place < len(self.nonces) and self.nonces[place] != older.nonce
+
+
+class Comparison(enum.Enum):
+    """How an incarnation compares to the newest known one of its member."""
+
+    CURRENT = enum.auto()
+    """It is the newest one, the first one known, or the member does not count incarnations."""
+    NEWER = enum.auto()
+    OLDER = enum.auto()
+
+
+class IncarnationsSeen:
+    """The newest known incarnation of each member, and some older ones.
+
+    Only what a peer says of itself on a connection may get in. The memory has a limit.
+    """
+
+    def __init__(self) -> None:
+        self._newest: dict[str, Incarnation] = {}
+        self._earlier: dict[str, tuple[Incarnation, ...]] = {}
+        self._reported: set[str] = set()
+        """Members whose newest incarnation has received its older ones."""
+
+    def newest(self, member: str) -> Incarnation | None:
+        """Return the newest known incarnation of a member."""
+        return self._newest.get(member)
+
+    def earlier(self, member: str) -> tuple[Incarnation, ...]:
+        """Return the older incarnations to report to the newest one, which is connected now.
+
+        They are the latest ones seen since another incarnation of the member was connected.
+        """
+        if member in self._newest:
+            self._reported.add(member)
+        return self._earlier.get(member, ())
+
+    def add(self, member: str, incarnation: Incarnation | None) -> Comparison:
+        """Record the incarnation that a member names on a connection, and compare it."""
+        if incarnation is None:
+            return Comparison.CURRENT
+        known = self._newest.get(member)
+        if known is not None and not incarnation.is_newer_than(known):
+            older = known.is_newer_than(incarnation)
+            return Comparison.OLDER if older else Comparison.CURRENT
+        self._newest[member] = incarnation
+        if len(self._newest) > _MAX_MEMBERS:
+            oldest = next(iter(self._newest))
+            del self._newest[oldest]
+            self._earlier.pop(oldest, None)
+            self._reported.discard(oldest)
+        if known is None:
+            return Comparison.CURRENT
+        before = () if member in self._reported else self._earlier.get(member, ())
+        self._reported.discard(member)
+        self._earlier[member] = (*before, known)[-MAX_EARLIER:]
+        return Comparison.NEWER
 
 
 class ClosableChannel(Channel, Protocol):

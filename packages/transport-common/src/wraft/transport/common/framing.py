@@ -11,7 +11,6 @@ from typing import Annotated
 import msgspec
 
 from wraft.transport.common.decoding import Count, JsonDecoder
-from wraft.transport.common.incarnations import MAX_EARLIER, Incarnation
 
 PROTOCOL = 2
 """The version of the link protocol."""
@@ -24,6 +23,8 @@ WHOLE, CHUNK, HELLO, READY, PING, PONG, BYE, SUPERSEDED, YIELDED, EARLIER = rang
 WHOLE_BYTE = bytes([WHOLE])
 CHUNK_BYTE = bytes([CHUNK])
 
+MAX_EARLIER = 8
+"""How many older incarnations of a member are stored, to report them to a newer one."""
 MAX_BYE = 300
 """Bytes of the reason in a `bye`."""
 CHUNK_HEADER = struct.Struct(">BII")
@@ -32,6 +33,17 @@ _NONCE = struct.Struct(">BI")
 
 class FrameError(ValueError):
     """A frame of the peer breaks the protocol, which ends the link."""
+
+
+class Incarnation(msgspec.Struct, frozen=True):
+    """One start of a member. `fencing.py` explains the fields."""
+
+    number: Annotated[int, msgspec.Meta(ge=1, le=2**53 - 1)]
+    nonce: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{16}$")]
+
+    def is_newer_than(self, other: "Incarnation") -> bool:
+        """Compare two incarnations of one member."""
+        return (self.number, self.nonce) > (other.number, other.nonce)
 
 
 class Hello(msgspec.Struct, frozen=True, omit_defaults=True):

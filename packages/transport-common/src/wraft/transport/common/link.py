@@ -8,9 +8,12 @@ A fault of the peer ends the link and never raises. The transports make the chan
 from __future__ import annotations
 
 import enum
+import math
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Protocol
+
+import msgspec
 
 from wraft.transport.common.events import LossReason
 from wraft.transport.common.framing import (
@@ -25,6 +28,7 @@ from wraft.transport.common.framing import (
     Earlier,
     FrameError,
     Hello,
+    Incarnation,
     IncarnationFrame,
     Ping,
     Pong,
@@ -35,11 +39,13 @@ from wraft.transport.common.framing import (
     encode,
     split,
 )
-from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.settings import LinkSettings
 
 LOW_THRESHOLD = 64 * 2**10
 """`Link.on_drained` is called when the bytes in the channel fall to this number."""
+
+CHANNEL_LIMIT = 256 * 2**10
+"""Bytes of large messages that are in the channel at a time. The rest waits in the link, where
+small messages can overtake it."""
 
 _ROUNDS_BETWEEN_PINGS = 5
 """A link that is never silent is pinged now and then, to measure its round trip."""
@@ -47,6 +53,33 @@ _ROUNDS_BETWEEN_PINGS = 5
 
 LEAVING = "it left"
 """The reason for `Link.close` if the member leaves the cluster's room."""
+
+
+class LinkSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """The limits of a link, in bytes and seconds.
+
+    :raises ValueError: a value is not a number above 0.
+    """
+
+    max_payload: int = 4 * 2**20
+    """The largest message that this member sends or accepts."""
+    send_limit: int = 2**20
+    """`send` returns False while more than this waits."""
+    overtake_after: float = 0.2
+    """How long a small message waits for large ones before it overtakes them. It may be 0."""
+    ping_interval: float = 1.0
+    """The length of a round; a peer that was silent for one is pinged."""
+    dead_after: float = 6.0
+    """A peer that is silent for this long is dead, but not before two pings."""
+
+    def __post_init__(self) -> None:
+        for name, value in msgspec.structs.asdict(self).items():
+            is_bytes, may_be_zero = name in {"max_payload", "send_limit"}, name == "overtake_after"
+            is_number = type(value) is int or (isinstance(value, float) and not is_bytes)
+            if not (is_number and (0 < value < math.inf or (may_be_zero and value == 0))):
+                kind = "whole" if is_bytes else "finite"
+                least = "0 or more" if may_be_zero else "above 0"
+                raise ValueError(f"{name} is {value!r}, but must be a {kind} number {least}")
 
 
 class Channel(Protocol):
@@ -182,17 +215,17 @@ class Link:
         return True
 
     def _fill_channel(self) -> None:
-        """Hand frames of the queue to the channel, up to `channel_limit`."""
+        """Hand frames of the queue to the channel, up to `CHANNEL_LIMIT`."""
         if not self._connected:
             return
-        room = self._settings.channel_limit - self._channel.buffered()
+        room = CHANNEL_LIMIT - self._channel.buffered()
         while room > 0:
             frame = self._queue.next_frame()
             if frame is None or not self._transmit(frame):
                 return
             room -= len(frame)
             if room <= 0:  # The network may have taken all at once. Then nothing will drain.
-                room = self._settings.channel_limit - self._channel.buffered()
+                room = CHANNEL_LIMIT - self._channel.buffered()
 
     # -------------------------------------------------------------------------- handshake and pings
 

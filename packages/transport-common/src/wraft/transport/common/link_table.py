@@ -17,10 +17,8 @@ from wraft.transport.common.events import (
     SupersededBy,
 )
 from wraft.transport.common.fencing import Fence, Peering
-from wraft.transport.common.framing import Yielded
-from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.link import LEAVING, Channel, Link
-from wraft.transport.common.settings import LinkSettings
+from wraft.transport.common.framing import Incarnation, Yielded
+from wraft.transport.common.link import LEAVING, Channel, Link, LinkSettings
 
 NEWER_RUNS = "a newer incarnation of the peer runs"
 """Why the link to an older one ends."""

@@ -6,7 +6,7 @@ from typing import Final, Generic, Protocol, TypeVar
 
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.incarnations import IncarnationHistory
+from wraft.transport.common.fencing import IncarnationHistory
 from wraft.transport.common.member_id import is_member_id
 
 _NONCE: Final = re.compile("[0-9a-f]{16}")

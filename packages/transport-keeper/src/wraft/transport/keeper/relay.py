@@ -19,8 +19,7 @@ import msgspec
 
 from wraft.transport.common import LinkSettings, LossReason
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.fencing import Fence
-from wraft.transport.common.incarnations import Comparison
+from wraft.transport.common.fencing import Comparison, Fence
 from wraft.transport.common.link import LOW_THRESHOLD, Channel, Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.keeper import frames

@@ -15,7 +15,7 @@ from wraft.transport.common import AddressFailed, LinkSettings, PeerState, PeerS
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.framing import Incarnation
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.keeper.connection import (
     KeeperChanged,

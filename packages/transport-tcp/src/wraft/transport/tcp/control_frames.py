@@ -30,8 +30,7 @@ from wraft.transport.common.client_token import (
 )
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.decoding import MAX_COUNT, Count, JsonDecoder
-from wraft.transport.common.framing import FrameError
-from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.framing import FrameError, Incarnation
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.tcp.addresses import Addresses
 

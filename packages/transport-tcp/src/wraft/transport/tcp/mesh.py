@@ -13,9 +13,8 @@ import msgspec
 
 from wraft.transport.common import AddressFailed, LinkSettings
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.fencing import Fence
-from wraft.transport.common.framing import FrameError, Yielded, encode
-from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
+from wraft.transport.common.fencing import Fence, IncarnationHistory
+from wraft.transport.common.framing import FrameError, Incarnation, Yielded, encode
 from wraft.transport.common.member_id import name_of
 from wraft.transport.tcp.addresses import Address, AddressBook, Addresses, OwnAddresses
 from wraft.transport.tcp.certificates import Keyring

@@ -22,9 +22,8 @@ from wraft.transport.common import (
     SupersededBy,
 )
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.fencing import Fence
+from wraft.transport.common.fencing import Comparison, Fence
 from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
-from wraft.transport.common.incarnations import Comparison
 from wraft.transport.common.link import Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.tcp.connection import TlsConnection

@@ -11,7 +11,6 @@ from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
 
 from wraft.transport.common import LinkSettings, PeerStats
-from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc.ice import IceServer
@@ -43,8 +42,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         docs/how_to/protect_the_introducer.md
     :param on_event: called with each event; must not raise
     :param settings: the limits and timeouts of each link
-    :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed, or
-        `channel_limit` is too low to refill the channel in time.
+    :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed.
     :raises TypeError: another argument has the wrong type.
     """
 
@@ -69,8 +67,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         if settings is not None and not isinstance(settings, LinkSettings):
             raise TypeError(f"settings is {settings!r}, but must be a LinkSettings")
         self._settings = settings or LinkSettings()
-        if (limit := self._settings.channel_limit) <= LOW_THRESHOLD:
-            raise ValueError(f"channel_limit is {limit}, but must be above {LOW_THRESHOLD}")
         super().__init__(cluster_key, on_event, self._settings.max_payload)
         self._ice_servers = tuple(ice_servers)
         self._access_token = access_token

@@ -9,8 +9,8 @@ from random import Random
 from wraft.transport.common import LinkSettings, LossReason, PeerStats
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.fencing import Fence
-from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
+from wraft.transport.common.fencing import Fence, IncarnationHistory
+from wraft.transport.common.framing import Incarnation
 from wraft.transport.webrtc.events import (
     IntroducerState,
     IntroducerStatus,

@@ -16,8 +16,7 @@ from wraft.transport.common import (
     PeerStats,
 )
 from wraft.transport.common.events import Callbacks
-from wraft.transport.common.fencing import Fence
-from wraft.transport.common.incarnations import Comparison
+from wraft.transport.common.fencing import Comparison, Fence
 from wraft.transport.common.link import LEAVING, Channel, Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.webrtc.events import TransportEvent
@@ -110,7 +109,7 @@ class Peering:
         self.link.on_opened()
 
     def on_drained(self) -> None:
-        """Less than `LinkSettings.channel_limit` is in the channel."""
+        """At most `LOW_THRESHOLD` bytes are left in the channel."""
         self.link.on_drained()
 
     def on_ended(self, detail: str) -> None:
