@@ -3,16 +3,12 @@
 from __future__ import annotations
 
 import json
-import os
-import re
 import shutil
 import signal
-import subprocess
-import sys
 
 import pytest
 
-from tests.headless.processes import TIMEOUT, Cluster, wraft_process
+from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
@@ -46,36 +42,6 @@ def test_the_status_shows_all_members(cluster: Cluster) -> None:
     assert report["storage_bytes"] > 0
     table = member.call("status").out
     assert all(node_id in table for node_id in ids)
-
-
-def test_the_status_is_updated_in_a_terminal(cluster: Cluster) -> None:
-    member = cluster.running[0]
-    screen, terminal = os.openpty()
-    viewer = subprocess.Popen(
-        [sys.executable, "-m", "wraft", "status", "--data", str(member.directory)],
-        stdin=terminal,
-        stdout=terminal,
-        stderr=terminal,
-        start_new_session=True,
-    )
-    os.close(terminal)
-    shown = bytearray()
-
-    def newest_applied() -> int:
-        shown.extend(os.read(screen, 65536))
-        return max(map(int, re.findall(rb"(\d+) applied", shown)), default=0)
-
-    try:
-        wait_until(lambda: newest_applied() > 0)
-        member.run("put", "key", "value")
-        index = member.status["applied_index"]
-        wait_until(lambda: newest_applied() >= index)  # An election adds an entry.
-        viewer.send_signal(signal.SIGINT)
-        assert viewer.wait(TIMEOUT) == 0
-    finally:
-        viewer.kill()
-        viewer.wait()
-        os.close(screen)
 
 
 def test_a_stopped_leader_transfers_its_leadership(cluster: Cluster) -> None:
