@@ -9,6 +9,8 @@ import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+import msgspec
+
 from wraft.node.cli import run as run_command
 from wraft.node.cli.run import read_network
 from wraft.node.cli.subcommand import (
@@ -31,13 +33,13 @@ from wraft.node.doctor.environment import (
     check_open_files,
 )
 from wraft.node.doctor.finding import Finding, check_keepers, examine_report
-from wraft.node.doctor.introducer import examine_introducers
 from wraft.node.errors import WAITS_FOR_DISK, ExitCode, RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
 from wraft.node.member.requests import GetStatus, ProbeAddresses
 from wraft.node.service.control_socket import LocalConnector, socket_address
 from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 from wraft.transport.common import AddressReport
+from wraft.transport.webrtc.signalling import address_with_token, public_address
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -69,7 +71,7 @@ def doctor(options: argparse.Namespace) -> ExitCode:
 def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
     if data is None and options.introducer is not None and not _given_keys(options):
-        return examine_introducers(read_network(options))
+        return _examine_introducers(read_network(options))
     directory = Path(data or ".")
     if index := unfinished_entry(directory):
         return iter([Finding("entry", describe_unfinished(index), skip_advice(index, directory))])
@@ -138,7 +140,7 @@ def _examine_stopped(directory: Path, keys: Sequence[str], network: Network) -> 
             keepers = asyncio.run(network.make_keeper_transport(keys[0]).inspect())
             yield from check_keepers(keepers, None)
         if network.introducers:
-            yield from examine_introducers(network)
+            yield from _examine_introducers(network)
         if not network.uses_tcp:
             return
     if not keys or not (network.uses_tcp or (directory / ADDRESSES).exists()):
@@ -181,3 +183,42 @@ def _examine_addresses(
     if answers:
         yield check_clocks(answers)
         yield check_certificates(answers)
+
+
+# --- introducers ----------------------------------------------------------------------------------
+
+
+def _examine_introducers(network: Network) -> Iterator[Finding]:
+    """Go the way to other members, step by step, through each introducer.
+
+    If there are several, the last finding says which ones work. One is enough.
+    """
+    if len(network.introducers) == 1:
+        yield from _examine_introducer(network.introducers[0], network)
+        return
+    works: list[str] = []
+    for url in network.introducers:
+        address = public_address(url)
+        last = None
+        for last in _examine_introducer(url, network):
+            yield msgspec.structs.replace(last, introducer=address)
+        if last is not None and not last.is_problem:
+            works.append(address)
+    yield _summary(works)
+
+
+def _summary(works: Sequence[str]) -> Finding:
+    if not works:
+        return Finding("introducer", "None of them works.", "Repair one of them: see above.")
+    return Finding("introducer", f"Members can meet through {' and '.join(works)}.")
+
+
+def _examine_introducer(url: str, network: Network) -> Iterator[Finding]:
+    """Go all steps up to the first one that fails. Then the last finding is a problem."""
+    try:
+        from wraft.node.doctor.connectivity import check_connectivity  # noqa: PLC0415  loads slowly
+    except ModuleNotFoundError as error:
+        advice = "Install the extra `webrtc` of wraft: see docs/how_to/install.md."
+        yield Finding("introducer", f"WebRTC needs {error.name}, which is not installed.", advice)
+    else:
+        yield from check_connectivity(address_with_token(url, network.read_token()))

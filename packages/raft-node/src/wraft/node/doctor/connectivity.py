@@ -60,11 +60,8 @@ class StepFailed(Exception):
         self.finding = Finding(step, text, advice)
 
 
-def check_connectivity(url: str, own_ice_servers: Sequence[IceServer] = ()) -> Iterator[Finding]:
-    """Check each step, up to the first one without which the next ones must fail.
-
-    :param own_ice_servers: besides those of the introducer
-    """
+def check_connectivity(url: str) -> Iterator[Finding]:
+    """Check each step, up to the first one without which the next ones must fail."""
     try:
         if is_broker_address(url):
             broker = parse_broker_address(url)
@@ -77,9 +74,8 @@ def check_connectivity(url: str, own_ice_servers: Sequence[IceServer] = ()) -> I
             named = asyncio.run(_reach_introducer(url))
             yield Finding("upgrade", "A WebSocket opens.")
             yield Finding("room", "The introducer answers.")
-        servers = parse_ice_servers([*own_ice_servers, *named])
-        yield from _use_ice_servers(servers)
-        asyncio.run(connect_two_members(url, own_ice_servers))
+        yield from _use_ice_servers(parse_ice_servers(named))
+        asyncio.run(connect_two_members(url))
         yield Finding("data channel", "Two members on this machine connect to each other.")
     except StepFailed as failed:
         yield failed.finding
@@ -540,14 +536,13 @@ _CHANNEL_TIMEOUT: Final = 40.0
 an attempt begins anew."""
 
 
-async def connect_two_members(url: str, ice_servers: Sequence[IceServer]) -> None:
+async def connect_two_members(url: str) -> None:
     """Open a data channel between two members in this process, with a key of their own.
 
-    :param ice_servers: besides those of the introducer
     :raises StepFailed: they do not connect
     """
     key = new_key(Durability.BROWSER)
-    members = [NativeTransport(url, key, ice_servers=ice_servers) for _ in range(2)]
+    members = [NativeTransport(url, key) for _ in range(2)]
     connected = asyncio.Event()
 
     def on_peers(peers: frozenset[str]) -> None:

@@ -59,7 +59,6 @@ if TYPE_CHECKING:
     from wraft.node.monitoring import Metrics
     from wraft.transport.common import PeerStats
     from wraft.transport.keeper import KeeperTransport
-    from wraft.transport.webrtc import IceServer
 
 _CLOSED: Final = (
     "somebody has made a new link on a page, and this cluster takes no more commands. Ask for the "
@@ -99,7 +98,6 @@ class Member(Generic[Command, Result]):
     :param node_id: the member that `storage` belongs to. None: a new member
     :param name: the name of a new member. If a member loses its storage, a new one with its name
         takes its place. None: it is made from the names of the host and the data directory
-    :param ice_servers: STUN and TURN servers besides those of the introducer
     :param introducer_token_file: a file with the token that introducers and keepers need, read
         before each connection
     :param on_event: called for each event of the transport. Must not raise
@@ -134,7 +132,6 @@ class Member(Generic[Command, Result]):
         node_id: NodeId | None = None,
         name: str | None = None,
         config: Config | None = None,
-        ice_servers: Sequence[IceServer] = (),
         introducer_token_file: str | os.PathLike[str] | None = None,
         on_event: Callable[[Event], None] | None = None,
         metrics: Metrics | None = None,
@@ -153,7 +150,6 @@ class Member(Generic[Command, Result]):
             advertise=advertise,
             certificates=certificates,
             introducer=introducer,
-            ice_servers=ice_servers,
             introducer_token_file=introducer_token_file,
             keeper=keeper,
         )

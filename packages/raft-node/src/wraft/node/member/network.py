@@ -14,7 +14,7 @@ import msgspec
 from wraft.core import InvalidConfig, NodeId, Transport
 from wraft.transport.common import AddressReport, CombinedTransport, PartTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
-from wraft.transport.webrtc import IceServer, TransportEvent
+from wraft.transport.webrtc import TransportEvent
 
 if TYPE_CHECKING:
     from wraft.transport.tcp import TcpEvent, TcpTransport
@@ -37,7 +37,6 @@ class Network(msgspec.Struct, frozen=True):
     advertise: str | Sequence[str] = ()
     certificates: Sequence[str | os.PathLike[str]] | None = None
     introducer: str | Sequence[str] | None = None
-    ice_servers: Sequence[IceServer] = ()
     introducer_token_file: str | os.PathLike[str] | None = None
     keeper: str | Sequence[str] = ()
 
@@ -79,9 +78,8 @@ class Network(msgspec.Struct, frozen=True):
         """
         if (self.advertise or self.certificates) and not self.uses_tcp:
             raise InvalidConfig("advertise and certificates are for listen and join")
-        has_needless_token = self.introducer_token_file and not self.keeper
-        if (self.ice_servers or has_needless_token) and not self.introducers:
-            raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
+        if self.introducer_token_file and not (self.introducers or self.keeper):
+            raise InvalidConfig("introducer_token_file is for an introducer or a keeper")
         if self.keeper and len(keys) > 1:
             raise InvalidConfig(
                 "a keeper's copy is encrypted with one cluster key, so two keys exclude a keeper. "
@@ -145,7 +143,6 @@ class Network(msgspec.Struct, frozen=True):
         return NativeTransport(
             self.introducers,
             key,
-            ice_servers=self.ice_servers,
             access_token=self._access_token if self.introducer_token_file else None,
             on_event=on_event,
         )
