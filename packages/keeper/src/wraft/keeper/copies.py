@@ -4,7 +4,7 @@ A leader cannot take back an entry that is refused. All later entries wait behin
 of the next leader, and the configuration that ends the keeping. So a limit stops only *new
 commands*: those of the present term, with no other entry in their message. All other entries may
 use a reserve. So may a snapshot, which needs space before it frees any. A leader whose entries are
-refused takes one (`wraft.core.consensus.snapshots.on_keeper_full`).
+refused takes one (`wraft.core.consensus.extensions.keepers.on_refusal`).
 """
 
 import secrets

@@ -170,8 +170,8 @@ class Admin:
         them, unless this member has lost the leader just then.
 
         :param values: by names of at most 128 characters; None deletes one. Other names stay.
-            WRaft itself uses "link", and those that begin with "link/", "key/" or
-            "token/". "link" closes the cluster: it takes no more commands
+            WRaft itself uses "link", and those that begin with "link/" or "token/".
+            "link" closes the cluster: it takes no more commands
         :param expected_index: the ``metadata_index`` of what you have read. The change is refused
             if metadata or members have changed since: read again, and repeat it
         :param timeout: in seconds; 30 with the default ``Config``

@@ -21,7 +21,7 @@ _TIMEOUT: Final = 30.0
 """The default timeout of a change of the tokens, in seconds."""
 _PREFIX: Final = "token/"
 _MAX_BYTES: Final = 64 * 1024
-"""Of all tokens together. The rest of the metadata is for others, such as a new cluster key."""
+"""Of all tokens together. The rest of the metadata is for other uses of `Admin.set_metadata`."""
 _KEPT_AFTER_END: Final = 32
 """So many revoked or expired tokens stay, the latest. A member can prove to their clients why."""
 _MAX_NAME: Final = 64

@@ -1,4 +1,4 @@
-"""The parts of a page that know nothing of Raft: its document, dialog, messages, address, settings.
+"""The parts of a page that know nothing of Raft: its messages, address and settings.
 
-Imports `dom` and the cluster key of the transports.
+Imports `html`, and the cluster key and the introducer addresses of the transports.
 """

@@ -148,12 +148,12 @@ class FreezableTransport:
     def set_incarnation(
         self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
-        """See `wraft.core.FencingTransport`. A superseded member stops even while it is frozen."""
+        """See `FencingTransport`. A superseded member stops even while it is frozen."""
         if isinstance(self._transport, FencingTransport):
             self._transport.set_incarnation(number, nonces, superseded)
 
     def choose_peers(self, needed: frozenset[NodeId] | None, *, accept_others: bool) -> None:
-        """See `wraft.core.SelectiveTransport`."""
+        """See `SelectiveTransport`."""
         if isinstance(self._transport, SelectiveTransport):
             self._transport.choose_peers(needed, accept_others=accept_others)
 

@@ -34,7 +34,7 @@ function introducerUrls({ introducer }) {
 // wraft/transport/webrtc/signalling/addresses.py.
 export const publicAddress = (url) => url.replace(/\/\/[^/?]*@/, "//").replace(/\?.*/, "");
 
-// Like `_fetch_token` in wraft/web/shell/shell.py.
+// Like `_token` in wraft/web/shell/tab.py.
 async function getToken(url) {
   if (!url) return "";
   const response = await fetch(url, { cache: "no-store", credentials: "include" });

@@ -206,7 +206,7 @@ def _mismatch(what: str) -> StorageMismatch:
 
 
 class WaitingChanges:
-    """The changes that wait for a majority, in local storage: a `wraft.core.QueueStorage`.
+    """The changes that wait for a majority, in local storage: the node's `QueueStorage`.
 
     They belong to the cluster and not to its member: if the member is removed and the window joins
     as a new one, that one sends them.

@@ -1,6 +1,7 @@
 """Signalling: how members that are not connected yet reach each other through the introducer.
 
-Imports no other folder of this package, only the modules beside them. Has no I/O and no clock.
+Imports no other folder of this package, only the modules beside them. It is given its socket and
+its clock.
 """
 
 from wraft.transport.webrtc.signalling.addresses import (
