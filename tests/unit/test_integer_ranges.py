@@ -16,7 +16,7 @@ from wraft.transport.common import framing
 from wraft.transport.tcp import control_frames
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames, signals
-from wraft.web.presence.people import Announcement
+from wraft.web.presence import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),

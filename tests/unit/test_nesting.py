@@ -22,7 +22,7 @@ from wraft.transport.common import decoding as json_decoding
 from wraft.transport.common import framing
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames
-from wraft.web.presence.people import MARK, People, Profile
+from wraft.web.presence import MARK, People, Profile
 
 MEMBER = "0123456789abcdef"
 

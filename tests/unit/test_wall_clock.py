@@ -21,7 +21,7 @@ ALLOWED = {
     "node/testing.py": "puts it forward for the timers of a test",
     "node/process/log.py": "the time in log lines",
     "web/administration/new_link.py": "the time of a bookmark",
-    "web/presence/people_bar.py": "the order of announcements, also over a reload",
+    "web/presence.py": "the order of announcements, also over a reload",
     "web/shell/member_display.py": "the time of a bookmark",
     "web/shell/shell.py": "the age of a bookmark",
     "web/shell/viewing.py": "the countdowns of a viewer",

@@ -157,6 +157,10 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     python(ben, "import asyncio\nanswer = asyncio.ensure_future(room.confirm('Sure?')); None")
     ben.get_by_test_id("confirm").click()
     assert python(ben, "await answer") is True
+    python(ben, "answer = asyncio.ensure_future(room.ask_name()); None")
+    ben.get_by_test_id("own-name").fill("Ben")
+    ben.get_by_test_id("save-person").click()
+    assert python(ben, "await answer and room.me.name") == "Ben"
     expect(ben.get_by_test_id("invite")).to_be_hidden()
 
     # The page's loop can still block, and takes anyio's deadlines.

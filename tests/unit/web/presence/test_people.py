@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core import Stopped
-from wraft.web.presence.people import MARK, Announcement, People, Profile, css_colour
+from wraft.web.presence import MARK, Announcement, People, Profile, css_colour
 
 
 class Room:

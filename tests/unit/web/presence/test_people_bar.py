@@ -10,8 +10,7 @@ import pytest
 from tests.unit.web.fake_page import FakePage
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.web.app import Person
-from wraft.web.presence.people import People, Profile
-from wraft.web.presence.people_bar import PeopleBar
+from wraft.web.presence import People, PeopleBar, Profile
 from wraft.web.storage.cluster_store import ClusterStore
 
 

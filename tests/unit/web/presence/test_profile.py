@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.presence.people import (
+from wraft.web.presence import (
     COLOURS,
     Profile,
     clean_name,

@@ -10,8 +10,8 @@ from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from wraft.web.shell import internals
-from wraft.web.shell.internals import FreezableTransport
+from wraft.web import internals
+from wraft.web.internals import FreezableTransport
 
 
 class Below:

@@ -10,8 +10,7 @@ from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.common.cluster_key import Durability
 from wraft.transport.webrtc import NetworkPath
-from wraft.web.app import Link
-from wraft.web.shell.internals import FreezableTransport, WindowInternals
+from wraft.web.internals import FreezableTransport, Internals, Link
 
 
 class Transport:
@@ -46,7 +45,7 @@ class Window:
         self.stopped = False
         parts: Any = {"transport": Transport(), "storage": Storage()}
         node: Any = Node()
-        self.internals = WindowInternals(
+        self.internals = Internals(
             node, freezable=self.freezable, durability=Durability.DISK, stop=self._stop, **parts
         )
 

@@ -12,7 +12,7 @@ from wraft.core import RaftError
 from wraft.web.elements import make
 
 if TYPE_CHECKING:
-    from wraft.web.app import Internals
+    from wraft.web.internals import Internals
 
 
 class FaultsView:

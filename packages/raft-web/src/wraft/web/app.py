@@ -17,13 +17,14 @@ methods run on the page's main thread and must not block.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
 if TYPE_CHECKING:
     from wraft.core import Config, RaftError, Status
     from wraft.core.observability.events import Event
     from wraft.web.elements import JsElement
+    from wraft.web.internals import Internals
 
 T_co = TypeVar("T_co", covariant=True)
 L = TypeVar("L")
@@ -31,14 +32,6 @@ L = TypeVar("L")
 
 class CannotJoin(Exception):
     """`wraft.web.join` cannot run a member here, or has not got the room's data in time."""
-
-
-class Link(NamedTuple):
-    """The link to another member."""
-
-    state: str  # "waiting", "connecting", "connected"
-    round_trip: float | None  # seconds, of the last ping; None before the first
-    buffered: int  # bytes that wait to be sent
 
 
 class Person(NamedTuple):
@@ -49,60 +42,6 @@ class Person(NamedTuple):
     colour: str  # in CSS; white text is readable on it
     activity: str  # what the person's window gave to `Room.set_activity`; "" at first
     has_name: bool = False  # they chose `name`; until then it is made up: "Quiet Otter"
-
-
-class Internals(Protocol):
-    """The parts below a member, for an app that shows or tests them."""
-
-    @property
-    def durability(self) -> str:
-        """Where the members in windows store their journals: "disk" or "browser"."""
-
-    @property
-    def storage_used(self) -> int:
-        """The size of the journal: bytes on disk, or UTF-16 code units of local storage."""
-
-    @property
-    def storage_quota(self) -> int | None:
-        """What this site may store, in the same units; None if the browser does not say."""
-
-    @property
-    def links(self) -> Mapping[str, Link]:
-        """The links to all other members that are connected to the introducer, by member."""
-
-    async def paths(self) -> Mapping[str, str]:
-        """How each connected member is reached: "direct" or "relayed".
-
-        Members of which the browser does not say it are missing. A call takes a few milliseconds.
-        """
-
-    def step_down(self) -> Awaitable[str]:
-        """Transfer the leadership from the current leader to another member; gives the new leader.
-
-        Raises as `wraft.core.Admin.transfer_leadership`.
-        """
-
-    def drop_link(self, peer: str) -> bool:
-        """Break the link to `peer`. The members connect again by themselves.
-
-        :returns: False if there was no link
-        """
-
-    def freeze(self, seconds: float) -> None:
-        """Freeze the member for this time: it receives and sends nothing, and its clock stops.
-
-        The window and the links continue. A second call replaces the time of the first.
-        """
-
-    @property
-    def frozen_for(self) -> float:
-        """Seconds until the member continues; 0 if it is not frozen."""
-
-    def stop(self) -> None:
-        """Stop the member cleanly. The shell then shows how to start it again.
-
-        It remains a voter.
-        """
 
 
 class Change(Protocol):

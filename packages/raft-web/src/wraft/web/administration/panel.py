@@ -33,8 +33,8 @@ if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.transport.webrtc import IntroducerStatus
     from wraft.transport.webrtc.browser.transport import BrowserTransport
-    from wraft.web.app import Internals
     from wraft.web.document import Document
+    from wraft.web.internals import Internals
 
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""

@@ -20,6 +20,7 @@ from pyodide.ffi import to_js
 
 from wraft.core import UnsupportedVersion, WrongApp
 from wraft.core.mistakes import StateChecks
+from wraft.web.app import FullRoom
 from wraft.web.stored_examples import FILE, find_misfit
 
 _CHECK_INTERVAL: Final = 0.5
@@ -40,12 +41,8 @@ class _Reporter(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         error = record.exc_info[1] if record.exc_info else None
-        text = record.getMessage()
-        if (
-            isinstance(error, UnsupportedVersion | WrongApp)
-            or "cannot be read by this version" in text
-        ):
-            _report("data", str(error or text.partition("votes: ")[2] or text))
+        if isinstance(error, UnsupportedVersion | WrongApp):
+            _report("data", str(error))
         elif error is not None:
             _report("error", "".join(traceback.format_exception(error)))
 
@@ -67,10 +64,17 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
         if mounted:  # else it happened earlier, and the log repeats it
             _report("error", "".join(traceback.format_exception(error)))
 
-    def mount_watched(*arguments: Any) -> None:
+    def mount_watched(room: FullRoom[Any], root: Any) -> None:
         nonlocal mounted
         mounted = True
-        mount(*arguments)
+        check_data(room)
+        mount(room, root)
+
+    def check_data(room: FullRoom[Any]) -> None:
+        if (problem := room.status.state_problem) is not None:
+            _report("data", str(problem))
+        else:
+            asyncio.get_running_loop().call_later(_CHECK_INTERVAL, check_data, room)
 
     def check_unchanged() -> None:
         asyncio.get_running_loop().call_later(_CHECK_INTERVAL, check_unchanged)

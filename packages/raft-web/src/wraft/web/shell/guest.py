@@ -80,6 +80,8 @@ class Guest:
         self, key: str | None, *, create: bool, take_over: bool, wait: float | None
     ) -> None:
         """Choose the cluster, and run its member until it has a state to show."""
+        if self._has_bar:  # first, so that no member runs if the page forbids the script
+            await self._document.import_view()
         route = "/"
         if key is not None:
             key = parse_invitation(key)

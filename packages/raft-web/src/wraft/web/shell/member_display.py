@@ -39,8 +39,7 @@ if TYPE_CHECKING:
     from wraft.web.app import Page
     from wraft.web.document import Document
     from wraft.web.notices.connection import ConnectionProblems
-    from wraft.web.shell.invitation import Invitation
-    from wraft.web.shell.keeping import Keeping
+    from wraft.web.shell.invitation import Invitation, Keeping
     from wraft.web.shell.window_member import WindowMember
     from wraft.web.storage.cluster_store import ClusterStore
 

@@ -26,14 +26,13 @@ from wraft.transport.common import (
 )
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
+from wraft.web.internals import FreezableTransport, Internals
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
 )
 from wraft.web.page.urls import introducer_urls
-from wraft.web.shell.internals import FreezableTransport, WindowInternals
-from wraft.web.shell.invitation import Invitation
-from wraft.web.shell.keeping import Keeping
+from wraft.web.shell.invitation import Invitation, Keeping
 from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.old_versions import OldVersions
 from wraft.web.shell.window_member import WindowMember
@@ -174,7 +173,7 @@ class MemberRunner:
             keep_corrupt=lambda _: self._old_versions.keep_corrupt(node.state),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
-        internals = WindowInternals(
+        internals = Internals(
             node,
             freezable=freezable,
             transport=transport,

@@ -18,13 +18,13 @@ from wraft.web.app import Commands, L
 from wraft.web.document import MIN_INTERVAL
 from wraft.web.notices.errors import failed_write
 from wraft.web.page.urls import format_fragment
-from wraft.web.presence.people import MARK
-from wraft.web.presence.people_bar import PeopleBar
+from wraft.web.presence import MARK, PeopleBar
 
 if TYPE_CHECKING:
     from wraft.core import QueuedCommand
-    from wraft.web.app import Change, Internals, Person
+    from wraft.web.app import Change, Person
     from wraft.web.document import Document
+    from wraft.web.internals import Internals
     from wraft.web.storage.cluster_store import ClusterStore
 
 SLOW_AFTER: Final = 0.5

@@ -4,26 +4,29 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from wraft.core.interfaces import FencingTransport, SelectiveTransport
-from wraft.web.app import Link
 
 if TYPE_CHECKING:
     from wraft.core import Node, NodeId, Transport
     from wraft.transport.common.cluster_key import Durability
     from wraft.transport.webrtc.browser.transport import BrowserTransport
-    from wraft.web.storage.cluster_store import MemberStorage
 
 MAX_MESSAGES: Final = 4096
 """Messages stored while frozen. Later ones are lost, as they may be in any network."""
 
 
-class WindowInternals:
-    """A `wraft.web.app.Internals`, which documents the methods.
+class Link(NamedTuple):
+    """The link to another member."""
 
-    :param stop: stops the member
-    """
+    state: str  # "waiting", "connecting", "connected"
+    round_trip: float | None  # seconds, of the last ping; None before the first
+    buffered: int  # bytes that wait to be sent
+
+
+class Internals:
+    """`FullRoom.internals`. The shell makes it."""
 
     def __init__(
         self,
@@ -31,11 +34,12 @@ class WindowInternals:
         *,
         freezable: FreezableTransport,
         transport: BrowserTransport,
-        storage: MemberStorage,
+        storage: Any,
         durability: Durability,
         stop: Callable[[], None],
     ) -> None:
         self.durability = str(durability)
+        """Where the members in windows store their journals: "disk" or "browser"."""
         self._node = node
         self._stop = stop
         self._freezable = freezable
@@ -45,41 +49,51 @@ class WindowInternals:
 
     @property
     def storage_used(self) -> int:
-        """The size of the journal."""
-        return self._storage.used
+        """The size of the journal: bytes on disk, or UTF-16 code units of local storage."""
+        return int(self._storage.used)
 
     @property
     def storage_quota(self) -> int | None:
-        """What this site may store."""
-        return self._storage.quota
+        """What this site may store, in the same units; None if the browser does not say."""
+        quota: int | None = self._storage.quota
+        return quota
 
     @property
     def links(self) -> dict[str, Link]:
-        """The links by member."""
+        """The links to all other members that are connected to the introducer, by member."""
         return {
             peer: Link(str(stats.state), stats.round_trip, stats.buffered)
             for peer, stats in self._transport.stats().items()
         }
 
     async def paths(self) -> Mapping[str, str]:
-        """How each connected member is reached."""
+        """How each connected member is reached: "direct" or "relayed".
+
+        Members of which the browser does not say it are missing. A call takes a few milliseconds.
+        """
         return {peer: str(path) for peer, path in (await self._transport.paths()).items()}
 
     async def step_down(self) -> str:
-        """Transfer the leadership."""
+        """Transfer the leadership from the current leader to another member; return the new leader.
+
+        Raises as `wraft.core.Admin.transfer_leadership`.
+        """
         return await self._node.admin.transfer_leadership()
 
     def drop_link(self, peer: str) -> bool:
-        """Break a link."""
+        """Break the link to `peer`, and return whether there was one. The members reconnect."""
         return self._transport.drop(peer)
 
     def stop(self) -> None:
-        """Stop the member cleanly."""
+        """Stop the member cleanly. It remains a voter, and the shell offers to start it again."""
         self._resume()  # while its clock stands still, it would wait forever for its successor
         self._stop()
 
     def freeze(self, seconds: float) -> None:
-        """Freeze the member for this time."""
+        """Freeze the member for this time: it receives and sends nothing, and its clock stops.
+
+        The window and the links continue. A second call replaces the time of the first.
+        """
         self._freezable.freeze()
         if self._thaw is not None:
             self._thaw.cancel()
@@ -87,7 +101,7 @@ class WindowInternals:
 
     @property
     def frozen_for(self) -> float:
-        """Seconds until the member continues."""
+        """Seconds until the member continues; 0 if it is not frozen."""
         if self._thaw is None:
             return 0.0
         return max(0.0, self._thaw.when() - asyncio.get_running_loop().time())
