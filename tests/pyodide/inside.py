@@ -16,7 +16,6 @@ LEFT_OUT = (
     *(
         "test_blocking",
         "node_closing",
-        "node_threads",
         "test_threads",
         "interrupted_thread",
         "watch_of_a_thread",

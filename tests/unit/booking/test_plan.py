@@ -1,7 +1,10 @@
 """People use a plan."""
 
+from pathlib import Path
+
 import pytest
 
+import booking
 from booking.page import app, missing_items
 from booking.state import MAX_LENGTH, Plan, Slot
 from wraft.core import Refused
@@ -93,3 +96,12 @@ def test_slots_of_another_version_can_be_taken_over_and_its_bookings_are_named(
     other = Plan(slots={1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill"), 3: Slot("Saw")})
     assert missing_items(visit.state, other) == [("Saw", Plan.add("Saw")), ("Ladder: Bo", None)]
     assert missing_items(other, other) == []
+
+
+# --- The tutorial calls this "a whole app in 120 lines" ------------------------------------------
+
+
+def test_the_app_has_at_most_120_lines() -> None:
+    files = Path(booking.__file__).parent.rglob("*.py")
+    lengths = {file.name: len(file.read_text(encoding="utf-8").splitlines()) for file in files}
+    assert sum(lengths.values()) <= 120, lengths

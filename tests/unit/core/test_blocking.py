@@ -2,16 +2,18 @@
 
 import asyncio
 import os
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from functools import partial
 from threading import Event, Thread
+from typing import Any
 
 import anyio
 import pytest
+from anyio.from_thread import start_blocking_portal
 from anyio.to_thread import run_sync
 from msgspec import Struct
 
-from tests.unit.core.cluster import A
+from tests.unit.core.cluster import A, Member
 from tests.waiting import eventually
 from wraft.core import clients
 from wraft.core.clients import NodeThread
@@ -25,6 +27,7 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import BlockingNode, Node
+from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 pytestmark = pytest.mark.real_clock
 
@@ -199,3 +202,47 @@ async def test_a_forked_process_cannot_call_the_node(
     monkeypatch.setattr(os, "getpid", lambda: -1)
     with pytest.raises(Stopped, match="forked"):
         await run_sync(node.blocking().propose, 1)
+
+
+# --- Only the thread of a node's event loop calls it directly ------------------------------------
+
+
+def alone() -> Member:
+    transport = MemoryNetwork().transport()
+    return Node(KeyValue(), node_id=A, storage=MemoryStorage(), transport=transport, bootstrap=True)
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda node: node.submit(Put("k", "v"), print),
+        lambda node: node.submit_read(print),
+        lambda node: node.status(),
+        lambda node: node.admin.step_down(),
+        lambda node: asyncio.run(node.propose(Put("k", "v"))),
+        lambda node: asyncio.run(node.read(print)),
+        lambda node: asyncio.run(node.admin.transfer_leadership()),
+    ],
+    ids=["submit", "submit_read", "status", "step_down", "propose", "read", "transfer_leadership"],
+)
+async def test_a_direct_call_from_another_thread_is_refused(call: Callable[[Member], Any]) -> None:
+    node = alone()
+    async with node:
+        with pytest.raises(RuntimeError, match=r"node\.blocking\(\)"):
+            await run_sync(call, node)
+
+
+def test_any_thread_can_look_at_a_node_that_has_ended() -> None:
+    node = alone()
+    with start_blocking_portal() as portal, portal.wrap_async_context_manager(node):
+        pass
+    assert node.status().problem == "this node was stopped"
+
+
+async def test_calls_for_another_thread_need_a_started_node() -> None:
+    node = alone()
+    with pytest.raises(Stopped, match="not started"):
+        node.blocking()
+    async with node:
+        await run_sync(node.blocking().propose, Put("k", "v"))
+        assert await node.read(lambda state: state.items) == {"k": "v"}

@@ -4,8 +4,9 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C
+from tests.unit.core.cluster import QUICK, A, B, C, items, member
 from tests.waiting import eventually
+from wraft.core import StorageFailed, prepare_bootstrap
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
@@ -39,3 +40,31 @@ async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
                 with pytest.raises(OperationRefused, match=r"is in the cluster \w+ already"):
                     node.admin.bootstrap()
     assert len(clusters) == 1
+
+
+# --- A new cluster can begin with data -----------------------------------------------------------
+
+
+def with_items(**values: str) -> KeyValue:
+    state = KeyValue()
+    for key, value in values.items():
+        state.apply(Put(key, value))
+    return state
+
+
+async def test_the_first_state_reaches_members_that_join_and_survives_a_restart() -> None:
+    storage, network = MemoryStorage(), MemoryNetwork()
+    await prepare_bootstrap(storage, A, with_items(first="1"))
+    async with member(A, storage=storage, network=network), member(B, network=network) as other:
+        await eventually(lambda: items(other) == {"first": "1"})
+        assert await other.propose(Put("first", "2")) == "1"
+    async with member(A, storage=storage) as node:
+        await eventually(lambda: items(node) == {"first": "2"})
+
+
+async def test_a_first_state_that_does_not_fit_starts_no_cluster() -> None:
+    storage = MemoryStorage(quota=1000)
+    with pytest.raises(StorageFailed):
+        await prepare_bootstrap(storage, A, with_items(first="x" * 2000))
+    async with member(A, storage=storage) as node:
+        assert (node.status().voters, items(node)) == ((), {})

@@ -6,6 +6,7 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower, learner, whole_state
 from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
+from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged, Persisted
 from wraft.core.types import Role
@@ -213,3 +214,13 @@ def test_a_member_that_cannot_apply_the_log_first_lets_others_win() -> None:
     member.raft.connected = frozenset("b")
     assert sent(member.wait(), RequestVote) == []
     assert sent(member.wait(), RequestVote)
+
+
+def test_election_timeouts_are_random_within_the_limits() -> None:
+    member = Member(config=Config(election_timeout=1.0))
+    timeouts = set()
+    for _ in range(50):
+        member.raft.reset_election_timer()
+        timeouts.add(member.raft.election_deadline - member.now)
+    assert 1.0 <= min(timeouts) < 1.2
+    assert 1.8 < max(timeouts) <= 2.0

@@ -19,6 +19,7 @@ from tests.unit.core.support import (
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Proposed, ReadRequested, Received
+from wraft.core.consensus.reads import on_acknowledged
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply
 
@@ -208,3 +209,15 @@ def test_a_read_of_the_leader_sends_no_entries() -> None:
     thrifty.acknowledge(member, "b")
     member.step(READ)
     assert replicated(member.out) == {"b": [[]]}
+
+
+# --- The read rounds that peers have acknowledged ------------------------------------------------
+
+
+def test_a_peer_acknowledges_the_latest_round_that_has_started() -> None:
+    leadership = leadership_of(Member().lead().raft)
+    leadership.read_round = 5
+    progress = leadership.progress["b"]
+    for number, acknowledged in ((3, 3), (2, 3), (6, 3), (5, 5)):
+        on_acknowledged(leadership, progress, number)
+        assert progress.read_round == acknowledged

@@ -1,7 +1,10 @@
 """How a leader replicates entries to its followers, and commits them."""
 
+from itertools import pairwise
+
 import pytest
 
+from tests.unit.core.changes import settled
 from tests.unit.core.support import Member, leadership_of, replicated, sent
 from wraft.core.config import Config
 from wraft.core.consensus.effects import (
@@ -176,3 +179,20 @@ def test_an_unsent_chunk_is_repeated_after_the_next_probe() -> None:
     for peer in "bcx":  # Only "c" gets a snapshot, and "x" is not a member.
         member.step(Unreachable(peer, offset=0))
     assert (snapshot.sent, snapshot.paused) == (0, True)
+
+
+# --- What a leader sends to learners: less than to voters, because there can be many -------------
+
+
+def test_learners_get_fewer_heartbeats_but_two_in_each_election_timeout() -> None:
+    member = settled()
+    times = []
+    for number in range(20):
+        member.accept("b")
+        peers = replicated(member.step(after=HEARTBEAT)).keys()
+        assert peers >= {"b", "c"}
+        if "d" in peers:
+            times.append(number * HEARTBEAT)
+    assert len(times) <= 5
+    longest = max(later - earlier for earlier, later in pairwise(times))
+    assert longest <= Config().election_timeout / 2

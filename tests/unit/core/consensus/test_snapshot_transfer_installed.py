@@ -10,7 +10,13 @@ from tests.unit.core.support import Member, append, indexes, only
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint, Output
-from wraft.core.consensus.log import EncodedSnapshot, Snapshot, prepare_snapshot
+from wraft.core.consensus.log import (
+    EncodedSnapshot,
+    Snapshot,
+    decode_snapshot,
+    encode_snapshot,
+    prepare_snapshot,
+)
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, InstallSnapshot, SnapshotReply
 from wraft.core.wire.records import Incarnation
@@ -144,3 +150,16 @@ def test_impossible_snapshots_are_ignored(
     member = make()
     assert member.receive("b", message).sends == []
     assert member.raft.incoming is None
+
+
+# --- The encoding of snapshots -------------------------------------------------------------------
+
+
+SMALL = Snapshot(7, 2, 3, Configuration.of("abc", "d"), b"state")
+
+
+@pytest.mark.parametrize(
+    "data", [b"", b"\xff", b"\x01", encode_snapshot(SMALL)[:-1], b"\x91" * 100_000]
+)
+def test_invalid_bytes_are_no_snapshot(data: bytes) -> None:
+    assert decode_snapshot(data) is None

@@ -1,22 +1,29 @@
 """A state that cannot apply an entry stays as it is, while its member goes on."""
 
+import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.outdated import outdated
+from tests.unit.core.outdated import UNREADABLE, outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.effects import HeaderReceived
 from wraft.core.consensus.log import Snapshot, prepare_snapshot
+from wraft.core.errors import StateFailed
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import SKIPPED, Entry
+from wraft.core.wire.codec import decode_header
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
+    TOO_NEW,
     Answer,
     AppendEntries,
     AppendReply,
     Forward,
+    ForwardedProposal,
     ForwardReply,
+    Header,
     InstallSnapshot,
 )
 
@@ -78,3 +85,67 @@ def test_the_proposer_of_a_skipped_entry_gets_an_error() -> None:
     (answer,) = answers
     assert isinstance(answer, Outcome)
     assert (answer.status, rig.state.items) == (FAILED, {})
+
+
+# --- A member that cannot apply an entry ---------------------------------------------------------
+
+
+def test_pending_reads_end_and_there_are_no_snapshots() -> None:
+    rig, reads = outdated()
+    assert [type(answer) for answer in reads] == [StateFailed]
+    rig.driver.request_snapshot()
+    assert rig.checkpoints == []
+
+
+def test_the_leader_is_told_and_asked_for_results_that_this_member_does_not_see() -> None:
+    rig = Rig("abc").follow()
+    answers = rig.submit()
+    (forward,) = rig.to("b")
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, UNREADABLE),)))
+    assert forward in rig.to("b")
+    assert not decode_header(rig.payloads[-1]).can_apply
+    assert answers == []
+
+
+def test_proposals_end_if_no_voter_can_apply_the_log() -> None:
+    rig, _ = outdated()
+    answers = rig.submit()
+    rig.driver.put(HeaderReceived("b", Header(can_apply=False)))
+    assert answers == []
+    rig.driver.put(HeaderReceived("c", Header(can_apply=False)))
+    (answer,) = answers
+    assert isinstance(answer, StateFailed)
+    assert "no member can apply the log" in str(answer)
+
+
+# --- Reads of a state that is out of date, and commands that some members cannot apply -----------
+
+
+def test_reads_are_refused_if_the_state_cannot_apply_an_entry() -> None:
+    rig, reads = outdated()
+    with pytest.raises(StateFailed, match="entry 3"):
+        rig.driver.read(5.0, reads.append)
+
+
+def test_the_leader_checks_only_commands_that_need_a_newer_version_than_is_applied() -> None:
+    rig = Rig("abc").follow()
+    rig.machine.version = 1
+    for version in (1, 2):
+        rig.driver.submit(b"x", 5.0, lambda _: None, version)
+        rig.driver.tick()
+    forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
+    assert [forward.proposals[0].state_version for forward in forwards] == [0, 2]
+
+
+def test_an_older_leader_refuses_a_command_that_it_cannot_read() -> None:
+    rig = Rig("abc").lead()
+    rig.deliver("c", Forward((ForwardedProposal(1, UNREADABLE), ForwardedProposal(2, b"", 3))))
+    replies = [reply for reply in rig.to("c") if isinstance(reply, ForwardReply)]
+    answers = [answer for reply in replies for answer in reply.answers]
+    assert sorted((each.request, each.status) for each in answers) == [(1, TOO_NEW), (2, TOO_NEW)]
+
+
+def test_a_follower_leaves_the_answer_to_the_leader() -> None:
+    rig = Rig("abc").follow()
+    rig.deliver("c", Forward((ForwardedProposal(1, UNREADABLE),)))
+    assert rig.to("c") == [ForwardReply(1, 0, ())]

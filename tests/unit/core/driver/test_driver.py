@@ -14,12 +14,19 @@ from wraft.core.errors import (
     TooLarge,
 )
 from wraft.core.state_machine.keyvalue import Put
-from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
-from wraft.core.types import COMMAND, Entry
+from wraft.core.state_machine.sessions import (
+    SESSION_OVERHEAD,
+    Outcome,
+    SessionCommands,
+    decode_session_commands,
+    encode_session_commands,
+)
+from wraft.core.types import COMMAND, NOOP, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     Acknowledged,
     AppendEntries,
+    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
@@ -210,3 +217,46 @@ def test_a_member_that_its_leader_finds_to_be_a_clone_records_it_and_halts() -> 
     assert isinstance(record, Step)
     assert record.incarnation == Incarnation(0, False, 1, superseded=True)
     assert rig.driver.problem == str(Superseded())
+
+
+# --- Committed commands are applied, and their results sent to those who proposed them -----------
+
+
+def replies(rig: Rig) -> list[ForwardReply]:
+    return [message for message in rig.to("c") if isinstance(message, ForwardReply)]
+
+
+def test_the_leader_answers_each_command_of_a_peers_batch() -> None:
+    rig = Rig("abc").lead()
+    commands = tuple(rig.machine.encode_command(Put(key, "v")) for key in ("k", "l"))
+    data = encode_session_commands(SessionCommands("c", 70, 70, commands))
+    rig.deliver("c", Forward((ForwardedProposal(70, data),)))
+    rig.accept("b")
+    (reply,) = replies(rig)
+    assert [(answer.request, answer.status) for answer in reply.answers] == [
+        (70, APPLIED),
+        (71, APPLIED),
+    ]
+
+
+def test_other_members_commands_are_applied_without_an_answer() -> None:
+    rig = Rig("abc").follow()
+    entries = (Entry(2, 1, NOOP, b""), entry(3, 1, command("c", 1, "k")))
+    rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
+    assert rig.state.items == {"k": "v"}
+    assert [type(message) for message in rig.to("b")] == [AppendReply]
+    assert rig.to("c") == []
+
+
+def test_an_expired_command_is_not_answered() -> None:
+    """Its proposer learns from its own log that the command was not applied."""
+    rig = Rig("abc", max_clients=1).lead()
+    for client in "pq":
+        proposal = ForwardedProposal(1, command(client, 1, "k", proposed_at=9))
+        rig.deliver("c", Forward((proposal,)))
+        rig.accept()
+    rig.sent.clear()
+    rig.deliver("c", Forward((ForwardedProposal(1, command("p", 1, "k")),)))
+    rig.accept()
+    assert rig.raft.applied_index == rig.raft.log.last_index
+    assert replies(rig) == []

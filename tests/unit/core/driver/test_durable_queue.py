@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.core.driver.queue_rig import QueueRig, Text
 from tests.unit.core.rig import Rig
-from tests.unit.core.support import lowered
+from tests.unit.core.support import entry, lowered
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -15,7 +15,18 @@ from wraft.core.errors import (
     StorageFailed,
     TooLarge,
 )
-from wraft.core.wire.messages import NOT_LEADER, TOO_NEW, Answer, StateVersions, encode_versions
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.types import NOOP, Entry
+from wraft.core.wire.messages import (
+    NOT_LEADER,
+    TOO_NEW,
+    Answer,
+    AppendEntries,
+    Forward,
+    Removal,
+    StateVersions,
+    encode_versions,
+)
 
 
 def test_later_commands_wait_and_then_share_a_batch() -> None:
@@ -248,3 +259,49 @@ def test_a_record_of_a_newer_program_stays_for_it() -> None:
     rig.add("a")
     assert list(rig.storage) == [7, 8]
     assert len(rig.queue.commands) == 1
+
+
+# --- A driver proposes the commands of its durable queue -----------------------------------------
+
+
+def test_queued_commands_wait_for_a_leader() -> None:
+    rig = Rig("abc")
+    results: list[object] = []
+    for key in "kl":
+        rig.queue.add(Put(key, "v"), results.append)
+        rig.driver.propose_queued()
+    rig.lead()
+    rig.accept()
+    assert rig.state.items == {"k": "v", "l": "v"}
+    assert results == [None, None]
+
+
+# --- The pump repeats the batch of the durable queue, and continues with the next one ------------
+
+
+def test_a_follower_repeats_a_batch_until_it_is_applied() -> None:
+    rig = Rig("abc")
+    rig.queue.add(Put("k", "v"), None)
+    rig.follow()
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, NOOP, b""),)))
+    rig.queue.add(Put("l", "v"), None)
+    (batch,) = [message for message in rig.to("b") if isinstance(message, Forward)]
+    rig.now = rig.queue.deadline
+    rig.driver.tick()
+    assert batch in rig.to("b")
+    rig.follow_in_next_term("c")
+    assert batch in rig.to("c")
+    rig.deliver("c", AppendEntries(2, 2, 1, 3, (entry(3, 2, batch.proposals[0].data),)))
+    assert rig.state.items == {"k": "v"}
+    assert any(isinstance(message, Forward) for message in rig.to("c"))
+
+
+def test_a_removed_member_has_no_deadline_for_what_waits() -> None:
+    rig = Rig("abc")
+    rig.queue.add(Put("k", "v"), None)
+    rig.follow()
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, NOOP, b""),)))
+    assert rig.queue.deadline < inf
+    rig.deliver("b", Removal(3))
+    assert rig.driver.problem is not None
+    assert rig.driver.deadline == inf

@@ -7,11 +7,13 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
+from tests.unit.core.rig import Rig
 from tests.unit.core.support import lowered
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES, Proposals
 from wraft.core.errors import (
+    ClusterVersionTooLow,
     NoLeader,
     OutcomeUnknown,
     Overloaded,
@@ -24,9 +26,12 @@ from wraft.core.wire.messages import (
     FAILED,
     NOT_LEADER,
     OVERLOADED,
+    TOO_NEW,
     UNKNOWN,
     Answer,
     AnswerStatus,
+    StateVersions,
+    encode_versions,
 )
 
 FIRST = 1000
@@ -378,3 +383,35 @@ class AnyOrder(RuleBasedStateMachine):
 
 TestAnyOrder = AnyOrder.TestCase
 TestAnyOrder.settings = settings(max_examples=50, stateful_step_count=30)
+
+
+# --- Commands that need a newer version of the state than the cluster may use --------------------
+
+
+def test_a_command_that_the_leader_may_refuse_has_its_own_batch() -> None:
+    rig = Rig()
+    proposals = Proposals.for_member(rig.config, "me", first=1)
+    answers: list[Outcome | RaftError] = []
+    for version in (0, 0, 2, 2, 0):
+        proposals.add(b"x", 0.0, 5.0, answers.append, version)
+    taken = [proposals.take(0.0, 0) for _ in range(4)]
+    assert [each.request for each in taken] == [1, 3, 4, 5]
+    assert [each.state_version for each in taken] == [0, 2, 2, 0]
+    assert [each.state_version for each in proposals.retry_all(1.0)] == [0, 2, 2, 0]
+    versions = encode_versions(StateVersions(1, {"a": 2, "b": 1}))
+    proposals.on_answers([Answer(3, TOO_NEW, versions), Answer(3, TOO_NEW, versions)])
+    proposals.on_answers([Answer(4, TOO_NEW, b"rubbish")])
+    refused, other = answers
+    assert isinstance(refused, ClusterVersionTooLow)
+    assert (refused.needed, refused.version, refused.members) == (2, 1, {"b": 1})
+    assert isinstance(other, ClusterVersionTooLow)
+    assert len(proposals) == 3
+
+
+def test_commands_that_are_given_up_before_they_have_a_batch_leave_nothing() -> None:
+    proposals = Proposals.for_member(Rig().config, "me", first=1)
+    answers: list[Outcome | RaftError] = []
+    proposals.add(b"x", 0.0, 1.0, answers.append, 2)
+    proposals.due(2.0)
+    proposals.add(b"y", 2.0, 1.0, answers.append)
+    assert proposals.take(2.0, 0).state_version == 0

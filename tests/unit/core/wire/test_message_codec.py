@@ -10,9 +10,16 @@ from hypothesis import strategies as st
 from msgspec import Struct
 
 from tests.unit.core.strategies import messages
-from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.types import Entry
-from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message, decode_message, encode_message
+from wraft.core.wire.codec import (
+    EMPTY_HEADER,
+    decode_any_message,
+    decode_header,
+    decode_message,
+    encode_header,
+    encode_message,
+)
 from wraft.core.wire.decoding import MAX_NESTING
 from wraft.core.wire.messages import (
     Answer,
@@ -23,7 +30,9 @@ from wraft.core.wire.messages import (
     Forward,
     ForwardedProposal,
     ForwardReply,
+    Header,
     Message,
+    TimeoutNow,
     VoteReply,
 )
 
@@ -148,3 +157,40 @@ def test_datagrams_are_no_message_of_the_algorithm() -> None:
     assert decode_any_message(payload) == Datagrams((Datagram(b"x"),))
     with pytest.raises(MalformedMessage, match="not a message of the algorithm"):
         decode_message(payload)
+
+
+# --- The header before each message --------------------------------------------------------------
+
+
+HEADER = Header("c1", 1, "b", 2, False, 1, "S")
+BYTES = b"\x02\x0c" + msgspec.msgpack.encode(["c1", 1, "b", 2, False, 1, "S"])
+
+
+def test_the_header_stands_before_the_message() -> None:
+    payload = encode_message(TimeoutNow(3), encode_header(HEADER))
+    assert payload == BYTES + msgspec.msgpack.encode([11, 3])
+    assert decode_header(payload) == HEADER
+    assert decode_message(payload) == TimeoutNow(3)
+
+
+def test_fields_of_a_later_version_are_ignored() -> None:
+    data = msgspec.msgpack.encode(["c1", 0, "", 0, True, 2, "", 0, "new"])
+    assert decode_header(b"\x02" + bytes([len(data)]) + data) == Header("c1")
+
+
+@pytest.mark.parametrize(
+    "payload, error, reason",
+    [
+        (b"", MalformedMessage, "0 bytes has no complete header"),
+        (b"\x02", MalformedMessage, "1 bytes has no complete header"),
+        (b"\x02\x05ab", MalformedMessage, "4 bytes has no complete header"),
+        (b"\x02\x01\x05", MalformedMessage, "header of a message cannot be decoded"),
+        (b"\x01\x93", UnsupportedVersion, "version 1, this member 2: update the peer"),
+        (b"\x03\x93", UnsupportedVersion, "version 3, this member 2: update this member"),
+    ],
+)
+def test_an_unreadable_header_is_an_error(
+    payload: bytes, error: type[RaftError], reason: str
+) -> None:
+    with pytest.raises(error, match=reason):
+        decode_header(payload)

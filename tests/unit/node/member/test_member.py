@@ -2,6 +2,7 @@
 
 import asyncio
 import shutil
+import socket
 from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
@@ -13,9 +14,11 @@ from wraft.core import Config, InvalidConfig, InvalidState, Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.types import CLOSED, name_of
+from wraft.node.data_directory import default_name
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
+from wraft.transport.common import is_member_name
 from wraft.transport.common.cluster_key import cluster_name
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -151,3 +154,23 @@ async def test_members_that_store_nothing_found_a_cluster_of_three() -> None:
         await until(lambda: len(one.node.status().voter_priorities) == 3, "their headers", 60)
         await one.init(timeout=20)
         assert len(one.node.status().voters) == 3
+
+
+# --- The default names of members ----------------------------------------------------------------
+
+
+def test_the_same_directory_on_the_same_host_gives_the_same_name(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(socket, "gethostname", lambda: "DB_1.example.org")
+    monkeypatch.chdir(tmp_path)
+    name = default_name(Path("a"))
+    assert name.startswith("db-1-")
+    assert name == default_name(tmp_path / "b" / ".." / "a")
+    assert name != default_name(tmp_path / "b")
+
+
+@pytest.mark.parametrize("host", ["", "-", "ä", "x" * 63])
+def test_every_host_name_gives_a_valid_name(monkeypatch: pytest.MonkeyPatch, host: str) -> None:
+    monkeypatch.setattr(socket, "gethostname", lambda: host)
+    assert is_member_name(default_name(Path("a")))

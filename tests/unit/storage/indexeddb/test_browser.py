@@ -1,13 +1,16 @@
 """With modules that look like Pyodide's. `tests/browser/storage` uses real browsers."""
 
+import asyncio
 import sys
 from types import ModuleType, SimpleNamespace
 from typing import Any
 
 import pytest
 
-from wraft.core import StorageFailed
-from wraft.storage.indexeddb.browser import this_browser
+from wraft.core import StorageError, StorageFailed, StorageFull, UnsupportedVersion
+from wraft.storage.indexeddb.browser import storage_error, this_browser
+from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.indexeddb.storage import call_each
 
 
 class Page(ModuleType):
@@ -44,3 +47,38 @@ def test_a_page_without_a_database_is_refused(page: Page, indexed_db: object, wh
     page.indexedDB = indexed_db
     with pytest.raises(StorageFailed, match=f"{why}.*private browsing"):
         this_browser()
+
+
+@pytest.mark.parametrize(
+    "name, kind",
+    [
+        ("QuotaExceededError", StorageFull),
+        ("ConstraintError", StorageError),
+        ("VersionError", UnsupportedVersion),
+        ("AbortError", StorageError),
+        ("UnknownError", StorageError),
+    ],
+)
+def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[StorageError]) -> None:
+    error = FakeJsError(name, "the browser's words")
+    found = storage_error(error)
+    assert type(found) is kind
+    assert found.__cause__ is error
+    assert "eload" in str(found)
+    assert storage_error(found) is found
+
+
+async def test_an_exception_is_reported_and_the_others_are_called() -> None:
+    reports: list[object] = []
+    asyncio.get_running_loop().set_exception_handler(
+        lambda _, report: reports.append(report["exception"])
+    )
+    calls: list[int] = []
+    mistake = ValueError("a mistake")
+
+    def bad(_: int) -> None:
+        raise mistake
+
+    call_each((calls.append, bad, calls.append), 5)
+    assert calls == [5, 5]
+    assert reports == [mistake]

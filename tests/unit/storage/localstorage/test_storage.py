@@ -1,6 +1,9 @@
 """What the conformance suite (`tests/conformance/test_localstorage.py`) does not cover."""
 
+import sys
 from collections.abc import Callable
+from types import ModuleType, SimpleNamespace
+from typing import Any
 
 import pytest
 
@@ -14,10 +17,13 @@ from tests.unit.storage.localstorage.support import (
     run,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import JournalDamaged, StorageError, StorageFull
+from wraft.core import JournalDamaged, StorageError, StorageFailed, StorageFull
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import LocalStorage
+from wraft.storage.localstorage.area import local_area
 from wraft.storage.localstorage.fake import FakeArea, Missing
+from wraft.storage.localstorage.journal import OWNER
+from wraft.storage.localstorage.storage import Records, records_of
 
 FIRST = f"{PREFIX}r000000000001"
 
@@ -219,3 +225,60 @@ def test_a_shutdown_without_a_marker_can_set_the_error_of_later_writes() -> None
     storage.shut_down("start 7")
     assert append(storage, b"late") is problem
     assert loaded(area).shutdown_marker is None
+
+
+class Forbidden:
+    @property
+    def localStorage(self) -> object:
+        raise FakeJsError("SecurityError", "Access is denied")
+
+
+def open_page(monkeypatch: pytest.MonkeyPatch, window: Any) -> None:
+    """Install a module `js` with this window."""
+
+    class Js(ModuleType):
+        @property
+        def localStorage(self) -> Any:
+            return window.localStorage
+
+    monkeypatch.setitem(sys.modules, "js", Js("js"))
+
+
+@pytest.mark.parametrize(
+    "window, message",
+    [
+        (SimpleNamespace(), "has no local storage"),
+        (SimpleNamespace(localStorage=Missing()), "has no local storage"),
+        (Forbidden(), "Access is denied.*Allow this site"),
+    ],
+)
+def test_a_page_without_a_storage_area_is_refused(
+    monkeypatch: pytest.MonkeyPatch, window: object, message: str
+) -> None:
+    open_page(monkeypatch, window)
+    with pytest.raises(StorageFailed, match=message):
+        local_area()
+
+
+# --- Records in Python. `tests/browser/storage` tests those in JavaScript ------------------------
+
+
+@pytest.fixture
+def area() -> FakeArea:
+    return FakeArea()
+
+
+@pytest.fixture
+def records(area: FakeArea) -> Records:
+    area.setItem(PREFIX + OWNER, "token")
+    return records_of(area, PREFIX, "token")
+
+
+@pytest.mark.parametrize("owner", ["another token", None])
+def test_nothing_is_stored_with_another_owner(
+    area: FakeArea, records: Records, owner: str | None
+) -> None:
+    area.items = {} if owner is None else {PREFIX + OWNER: owner}
+    before = dict(area.items)
+    assert not records.append(1, b"x")
+    assert area.items == before

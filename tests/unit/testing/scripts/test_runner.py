@@ -87,3 +87,12 @@ inject a->b AppendEntries term=2 prev_log_index=2 prev_log_term=2 commit_index=2
 inject a->b AppendEntries term=3 prev_log_index=1 prev_log_term=1 commit_index=2 entries=2/3
 """
     assert "! InvariantBroken: entry 2 would be truncated" in run(script)
+
+
+ELECTED = "members a b c\ncampaign a\nsettle\n"
+
+
+@pytest.mark.parametrize("command", ["recover c", "lose_records c"])
+def test_only_the_journal_of_a_stopped_member_can_be_changed(command: str) -> None:
+    with pytest.raises(ScriptFailed, match="member c is running: crash it first"):
+        run(ELECTED + command)

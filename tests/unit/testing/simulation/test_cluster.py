@@ -8,7 +8,9 @@ from tests.unit.testing.simulation.support import (
 )
 from wraft.core.errors import Overloaded
 from wraft.testing.invariants import InvariantViolated
+from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import Append
+from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.world import SimulatedWorld
 
 
@@ -57,3 +59,25 @@ def test_a_denied_command_that_is_applied_is_a_violation() -> None:
     world.cluster.applied("a", Append(1), 1)
     with pytest.raises(InvariantViolated, match="told that it is not"):
         world.cluster.run_next()
+
+
+LOSSY = Profile(
+    name="lossy storage",
+    established=1.0,
+    lossy_storage=1.0,
+    torn_writes=0.0,
+    timer_early=0.0,
+    busy=0.0,
+)
+
+
+def loses_records(cluster: SimulatedCluster, name: str, *, clean: bool = False) -> bool:
+    """Crash a member, and say whether it has lost durable records."""
+    cluster.crash(name, clean=clean)
+    return cluster.members[name].storage.unclean_shutdown
+
+
+def test_members_lose_records_only_if_the_others_are_an_intact_quorum() -> None:
+    cluster = running(LOSSY).cluster
+    assert [loses_records(cluster, name) for name in "abc"] == [True, False, False]
+    assert cluster.counts["lost records"] == 1

@@ -1,9 +1,10 @@
 import pytest
+from msgspec.structs import replace
 
 from wraft.core.errors import InvalidConfig
-from wraft.testing import Profile, SimulationFailed, profile_of, simulate
+from wraft.testing import PROFILES, Profile, SimulationFailed, profile_of, simulate
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.world import SimulatedWorld
+from wraft.testing.simulation.world import SimulatedWorld, check_states
 
 
 @pytest.mark.parametrize(
@@ -42,3 +43,36 @@ def test_arguments_are_checked() -> None:
             simulate(**({"seed": 1} | arguments))
     with pytest.raises(InvalidConfig, match="seed is None"):
         profile_of(None)  # type: ignore[arg-type]
+
+
+def simulate_with(only: list[str] | None) -> SimulatedWorld:
+    return simulate(7, profile=PROFILES["everything"], only=only)
+
+
+def test_a_history_with_all_its_events_selected_is_the_same() -> None:
+    before = simulate_with(None)
+    after = simulate_with(list(before.cluster.events.occurred))
+    assert (after.cluster.steps, after.cluster.now) == (before.cluster.steps, before.cluster.now)
+    assert after.counts == before.counts
+
+
+def test_an_event_stays_the_same_when_others_are_left_out() -> None:
+    crashes = replace(PROFILES["crashes"], reload_every=0.0)
+
+    def first_crash(only: list[str] | None) -> tuple[str, str]:
+        """The name of the first event that crashes a member, and the line about that crash."""
+        lines: list[str] = []
+        simulate(7, profile=crashes, only=only, steps=150, trace=lines.append)
+        place = next(n for n, line in enumerate(lines) if line.split()[1] == "crash")
+        return lines[place - 1].split()[2], lines[place]
+
+    name, crash = first_crash(None)
+    assert name.startswith("crash.")
+    assert first_crash([name]) == (name, crash)
+
+
+def test_a_lost_command_is_noticed() -> None:
+    cluster = simulate(2, profile=PROFILES["calm"], steps=50).cluster
+    cluster.histories[-1].exactly_once.order.pop()
+    with pytest.raises(InvariantViolated, match="ends with other commands"):
+        check_states(cluster)

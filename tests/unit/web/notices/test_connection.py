@@ -1,10 +1,18 @@
 """Which part of the way to the other devices fails."""
 
+import re
+
 import pytest
 
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
-from wraft.transport.webrtc import PeerLeft
-from wraft.web.notices.connection import UNREACHABLE, ConnectionProblems
+from wraft.transport.webrtc import IntroducerRefused, PeerJoined, PeerLeft, TransportEvent
+from wraft.web.notices.connection import (
+    INCOMPATIBLE,
+    UNREACHABLE,
+    ConnectionProblems,
+    VersionNotices,
+    event_notice,
+)
 
 
 def test_without_a_network_the_meeting_server_is_not_to_blame() -> None:
@@ -23,3 +31,39 @@ def test_a_device_without_a_direct_path_is_reported_until_it_is_reached_or_leave
     assert problems.describe("joined", None) == UNREACHABLE
     problems.on_event(end)
     assert problems.describe("joined", None) == ""
+
+
+# --- The notices about a clone of this member ----------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "event, pattern",
+    [
+        (IntroducerRefused("", "replaced", "", fatal=True), "If a copy .* Use only one copy"),
+        (PeerJoined("a"), ""),
+    ],
+)
+def test_the_user_is_warned_if_the_introducer_sees_a_copy(
+    event: TransportEvent, pattern: str
+) -> None:
+    notice = event_notice(event)
+    assert re.search(pattern, notice)
+    assert bool(notice) is bool(pattern)
+
+
+# --- The notices about windows with another version of the page ----------------------------------
+
+
+def test_an_incompatible_link_is_reported_with_what_to_do() -> None:
+    notice = event_notice(ConnectionFailed("b", LossReason.INCOMPATIBLE, "it speaks 2"))
+    assert notice == INCOMPATIBLE
+    assert event_notice(ConnectionFailed("b", LossReason.TIMEOUT, "no answer")) == ""
+    assert event_notice(PeerConnected("b")) == ""
+
+
+def test_an_incompatible_peer_is_reported_once_until_it_understands_us() -> None:
+    notices = VersionNotices()
+    assert len(notices.update({"b": "x"})) == 1
+    assert len(notices.update({"b": "x", "c": "y"})) == 1
+    assert notices.update({}) == []
+    assert len(notices.update({"b": "x"})) == 1

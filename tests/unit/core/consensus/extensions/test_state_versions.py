@@ -15,13 +15,14 @@ from tests.unit.core.support import (
     sent,
 )
 from wraft.core.config import Config
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import (
     ApplyFailed,
     HeaderReceived,
     Output,
     Proposed,
 )
-from wraft.core.types import Role
+from wraft.core.types import CONFIGURATION, Role
 from wraft.core.wire.messages import (
     TOO_NEW,
     AppendEntries,
@@ -138,3 +139,49 @@ def test_entries_after_a_snapshot_wait_as_well() -> None:
     member = blocked()
     message = AppendEntries(1, 3, 1, 5, (entry(4, 1), entry(5, 1)))
     assert member.receive("b", message).apply == ()
+
+
+# --- The leader raises the version of the state once every member can apply it -------------------
+
+
+def raised(out: Output) -> list[int]:
+    """Return the versions of the configurations that a step has appended."""
+    entries = [] if out.write is None else out.write.entries
+    return [
+        decode_configuration(each.data).state_version
+        for each in entries
+        if each.kind == CONFIGURATION
+    ]
+
+
+def test_the_leader_raises_the_version_once_every_member_can_apply_it() -> None:
+    member = leader(version=3)
+    assert raised(hear(member, b=2)) == []
+    assert raised(hear(member, c=1)) == []
+    assert raised(hear(member, c=4)) == [2]
+    assert raised(hear(member, b=3)) == [], "one change at a time"
+    assert raised(member.accept("b")) == [3]
+    member.settle()
+    assert raised(hear(member, b=1)) == [], "it never goes down"
+    assert member.raft.configuration == replace(ABC, state_version=3)
+
+
+def test_learners_count_as_well() -> None:
+    member = Member(configuration=Configuration.of("a", "b"))
+    member.raft.versions.own = 2
+    connect(member, "b")
+    assert raised(member.step(after=HEARTBEAT)) == []
+    assert raised(hear(member, b=1)) == [1]
+
+
+def test_a_learner_that_could_not_lead_does_not_become_a_voter() -> None:
+    configuration = replace(Configuration.of("ab", "c"), state_version=1)
+    member = Member(configuration=configuration, config=Config(target_size=3))
+    member.raft.versions.own = 1
+    member.lead()
+    connect(member, "bc")
+    member.step(HeaderReceived("c", Header(state_version=0)))
+    member.settle()
+    assert "c" not in member.raft.configuration.voters
+    member.step(HeaderReceived("c", Header(state_version=1)))
+    assert "c" in member.raft.configuration.voters

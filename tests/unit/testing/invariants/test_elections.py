@@ -1,9 +1,10 @@
 import pytest
+from msgspec.structs import replace
 
-from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, leader
-from wraft.core.wire.messages import RequestVote, VoteReply
+from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, leader, log
+from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.elections import VoteStability
+from wraft.testing.invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
 
 VOTE = VoteReply(1, granted=True, pre=False)
 
@@ -55,3 +56,37 @@ def test_a_clone_may_vote_again_only_if_the_original_has_elected_nobody() -> Non
     invariant.transmitted(durable("a"), "c", VoteReply(2, granted=True, pre=False))
     with pytest.raises(InvariantViolated, match="votes for b and for c in term 2"):
         cloned_after_election().transmitted(durable("a"), "c", VoteReply(2, True, False))
+
+
+def test_a_term_has_one_leader() -> None:
+    invariant = ElectionSafety()
+    invariant.stepped(leader("a", 1), NOTHING)
+    invariant.stepped(leader("b", 2), NOTHING)
+    invariant.stepped(leader("a", 1), NOTHING)
+    with pytest.raises(InvariantViolated, match="a and b are both leaders of term 1"):
+        invariant.stepped(leader("b", 1), NOTHING)
+
+
+def transfer(commit_index: int) -> LeadershipTransfer:
+    """ "a" is the leader of term 1; "b" has the first of its two entries."""
+    members = {"a": leader("a", 1, commit_index=commit_index, log=log(1, 1))}
+    return LeadershipTransfer(members, {"a": durable("a", 1, 1), "b": durable("b", 1)})
+
+
+def test_the_successor_has_all_committed_entries() -> None:
+    transfer(1).transmitted(durable("a", 1, 1), "b", TimeoutNow(1))
+    with pytest.raises(InvariantViolated, match="entries up to 2 are committed"):
+        transfer(2).transmitted(durable("a", 1, 1), "b", TimeoutNow(1))
+
+
+def test_a_candidate_claims_a_transfer_only_after_timeout_now_of_the_term_before() -> None:
+    vote = RequestVote(2, 1, 1, False, True)
+    invariant = transfer(1)
+    with pytest.raises(InvariantViolated, match="did not ask it"):
+        invariant.transmitted(durable("b", 1), "c", vote)
+    invariant.transmitted(durable("a", 1, 1), "b", TimeoutNow(1))
+    invariant.transmitted(durable("b", 1), "c", vote)
+    with pytest.raises(InvariantViolated, match="did not ask it"):
+        invariant.transmitted(durable("b", 1), "c", replace(vote, term=3))
+    invariant.transmitted(durable("b", 1), "c", RequestVote(9, 1, 1, True))
+    invariant.transmitted(durable("b", 1), "c", AppendEntries(2, 0, 0, 0, ()))

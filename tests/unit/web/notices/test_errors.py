@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import errors
-from wraft.web.notices.errors import error_screen
+from wraft.web.notices.errors import error_screen, failed_write
 from wraft.web.storage.cluster_store import StorageMismatch
 
 
@@ -34,3 +34,28 @@ def test_each_error_has_a_sentence_and_a_hint(error: Exception, sentence: str, h
     assert sentence in screen.sentence
     assert hint in screen.hint
     assert ".." not in screen.sentence + screen.hint
+
+
+# --- Why a change was not saved ------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "error, text",
+    [
+        (errors.Overloaded("inputs", 5), "not saved: too many changes are waiting."),
+        (errors.OutcomeUnknown("expired"), "nobody knows whether it was saved."),
+        (errors.TooLarge("the command has 9 bytes"), "it is too large: the command has 9 bytes"),
+        (
+            errors.CommandFailed("no such item."),
+            "was refused, so nothing has changed: no such item.",
+        ),
+        (errors.Stopped("stopped"), "Reload"),
+        (errors.RaftError("strange"), "unexpected error: strange."),
+        (ValueError(), "unexpected error: ValueError."),
+    ],
+)
+def test_every_error_has_a_sentence(error: Exception, text: str) -> None:
+    sentence = failed_write(error)
+    assert text in sentence
+    assert sentence.endswith(".")
+    assert ".." not in sentence

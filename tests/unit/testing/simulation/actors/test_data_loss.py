@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.testing.simulation.support import leader_of, running
+from wraft.core.types import name_of
 from wraft.testing import PROFILES, simulate
 from wraft.testing.invariants import InvariantViolated
 
@@ -39,3 +40,15 @@ def test_a_recovery_within_the_old_generation_is_a_violation(
     world.cluster.crash(survivor)
     with pytest.raises(InvariantViolated, match="forced new cluster: "):
         world.lost_majorities.recover(world.cluster.members[survivor])
+
+
+def test_members_return_with_their_names_and_replace_the_old_ones() -> None:
+    replaced = 0
+    for seed in range(4):
+        world = simulate(seed, profile=PROFILES["lost-storages"])
+        cluster = world.cluster
+        names = [name_of(member) for member in cluster.members]
+        assert len(names) == len(set(names)) + cluster.counts["lost storage"]
+        assert not any(cluster.members[name].running for name in cluster.retired)
+        replaced += world.counts["replaced members"]
+    assert replaced
