@@ -41,6 +41,14 @@ def new_cluster(tmp_path: Path, introducer_url: str) -> Iterator[Cluster]:
     cluster.kill()
 
 
+@pytest.fixture
+def servers(tmp_path: Path) -> Iterator[Cluster]:
+    """The same, for members that use TCP."""
+    cluster = Cluster(tmp_path, "")
+    yield cluster
+    cluster.kill()
+
+
 @pytest.fixture(scope="session")
 def clusters() -> Iterator[list[Cluster]]:
     """The clusters that tests share."""

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -14,13 +12,6 @@ from tests.headless.processes import Cluster, MemberProcess, wraft
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.slow
-
-
-@pytest.fixture
-def servers(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Cluster(tmp_path, "")
-    yield cluster
-    cluster.kill()
 
 
 def logged(member: MemberProcess, kind: str) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -13,13 +13,6 @@ from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
-
-
-@pytest.fixture
-def servers(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Cluster(tmp_path, "")
-    yield cluster
-    cluster.kill()
 
 
 def test_no_write_fails_while_the_authority_is_changed(servers: Cluster) -> None:

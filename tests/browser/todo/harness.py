@@ -130,11 +130,6 @@ class Harness:
             self.member.commit(msgspec.convert(command, COMMAND))
         self.refresh()
 
-    def let_two_edit(self, item: str) -> None:
-        """Let two other people edit an item."""
-        self.member.people = [Person(name, name, "#2a74c8", item) for name in ("Ben", "Cleo")]
-        self.refresh()
-
     def hold(self) -> None:
         """Let changes wait from now on."""
         self.member.holding = True
@@ -165,7 +160,7 @@ def start() -> None:
     harness = Harness()
     harness.reset()
     window.addEventListener("hashchange", create_proxy(harness.refresh))
-    names = ["reset", "remote", "let_two_edit", "hold", "release", "lose"]
+    names = ["reset", "remote", "hold", "release", "lose"]
     window.harness = to_js(
         {name: getattr(harness, name) for name in [*names, "proposed", "state"]},
         dict_converter=window.Object.fromEntries,

@@ -13,7 +13,7 @@ from anyio.from_thread import start_blocking_portal
 from anyio.to_thread import run_sync
 from msgspec import Struct
 
-from tests.unit.core.cluster import A, Member
+from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
 from wraft.core import clients
 from wraft.core.clients import NodeThread
@@ -27,7 +27,7 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import BlockingNode, Node
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import Put
 
 pytestmark = pytest.mark.real_clock
 
@@ -207,11 +207,6 @@ async def test_a_forked_process_cannot_call_the_node(
 # --- Only the thread of a node's event loop calls it directly ------------------------------------
 
 
-def alone() -> Member:
-    transport = MemoryNetwork().transport()
-    return Node(KeyValue(), node_id=A, storage=MemoryStorage(), transport=transport, bootstrap=True)
-
-
 @pytest.mark.parametrize(
     "call",
     [
@@ -226,21 +221,21 @@ def alone() -> Member:
     ids=["submit", "submit_read", "status", "step_down", "propose", "read", "transfer_leadership"],
 )
 async def test_a_direct_call_from_another_thread_is_refused(call: Callable[[Member], Any]) -> None:
-    node = alone()
+    node = member(bootstrap=True)
     async with node:
         with pytest.raises(RuntimeError, match=r"node\.blocking\(\)"):
             await run_sync(call, node)
 
 
 def test_any_thread_can_look_at_a_node_that_has_ended() -> None:
-    node = alone()
+    node = member(bootstrap=True)
     with start_blocking_portal() as portal, portal.wrap_async_context_manager(node):
         pass
     assert node.status().problem == "this node was stopped"
 
 
 async def test_calls_for_another_thread_need_a_started_node() -> None:
-    node = alone()
+    node = member(bootstrap=True)
     with pytest.raises(Stopped, match="not started"):
         node.blocking()
     async with node:

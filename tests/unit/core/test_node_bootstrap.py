@@ -4,12 +4,11 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C, items, member
+from tests.unit.core.cluster import A, B, C, items, member
 from tests.waiting import eventually
 from wraft.core import StorageFailed, prepare_bootstrap
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 
@@ -20,15 +19,7 @@ async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
         network = MemoryNetwork()
         async with AsyncExitStack() as stack:
             nodes = [
-                await stack.enter_async_context(
-                    Node(
-                        KeyValue(),
-                        node_id=name,
-                        storage=storage,
-                        transport=network.transport(),
-                        config=QUICK,
-                    )
-                )
+                await stack.enter_async_context(member(name, storage=storage, network=network))
                 for name, storage in storages.items()
             ]
             if not clusters:

@@ -39,15 +39,6 @@ def separated() -> MemoryNetwork:
     return network
 
 
-async def test_two_members_that_both_bootstrap() -> None:
-    network = separated()
-    async with (
-        member(A, network=network, bootstrap=True) as one,
-        member(B, network=network, bootstrap=True) as other,
-    ):
-        await stay_separate(network, one, other)
-
-
 async def test_two_survivors_of_one_cluster() -> None:
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages) as members:

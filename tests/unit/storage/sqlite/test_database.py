@@ -13,11 +13,6 @@ from wraft.storage.sqlite.database import Database
 pytestmark = pytest.mark.real_clock
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "member.db"
-
-
 def open_and_close(path: Path) -> None:
     Database(path, CLUSTER, None).close()
 

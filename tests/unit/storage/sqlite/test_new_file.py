@@ -12,11 +12,6 @@ from wraft.core import Journal, StorageError
 from wraft.storage.sqlite.journal import create_journal
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "member.db"
-
-
 def test_a_new_file_is_private_and_empty(path: Path) -> None:
     create_journal(path, CLUSTER, "anna")
     assert stat.S_IMODE(path.stat().st_mode) == 0o600

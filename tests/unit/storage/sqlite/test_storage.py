@@ -30,11 +30,6 @@ from wraft.storage.sqlite import SqliteStorage
 pytestmark = pytest.mark.real_clock
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "member.db"
-
-
 def threads() -> list[str]:
     return [one.name for one in threading.enumerate() if one.name == "wraft-storage-sqlite"]
 

@@ -26,11 +26,6 @@ pytestmark = pytest.mark.real_clock
 LOOP, THREAD = "loop", "thread"
 
 
-@pytest.fixture
-def path(tmp_path: Path) -> Path:
-    return tmp_path / "member.db"
-
-
 def writer_of(storage: SqliteStorage) -> Writer:
     assert storage._writer is not None
     return storage._writer
