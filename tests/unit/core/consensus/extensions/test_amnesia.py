@@ -1,6 +1,6 @@
 """Members that may have lost entries, and the leader that helps them to recover.
 
-``state/test_recovery_state.py`` has the start of such a member, ``test_election.py`` its votes.
+``test_election.py`` has the votes of such a member.
 """
 
 import pytest
