@@ -1,7 +1,8 @@
 """Whole members get well-formed messages and requests with extreme values. None may halt.
 
 Each case is a true message in which some values are replaced. Orders are left out, such as the
-leader's `Removal`: who has the cluster key may give them.
+leader's `Removal`: who has the cluster key may give them. Evidence that a follower is a clone stops
+that follower, so it has a test of its own.
 """
 
 import asyncio
@@ -326,6 +327,22 @@ def values_on(cluster: Cluster, route: Route) -> list[Any]:
     ]
 
 
+def shows_a_clone(route: Route, message: object, place: Place) -> bool:
+    """Whether a change at this place can claim that a follower once knew more than it does now."""
+    m = raft_messages
+    if route == Route(1, 0) and isinstance(message, m.AppendReply | m.SnapshotReply):
+        return place == (1, message.__struct_fields__.index("memory_epoch"))
+    return route.sender == 0 and isinstance(message, m.Acknowledged) and place > (1, 0)
+
+
+def harmless_changes(route: Route, value: Any) -> list[tuple[Place, object]]:
+    return [one for one in changes_of(value) if not shows_a_clone(route, value[1], one[0])]
+
+
+def payload_of(header: bytes, message: bytes) -> bytes:
+    return MESSAGE_VERSION + bytes([len(header)]) + header + message
+
+
 async def send(cluster: Cluster, route: Route, value: Any, changes: dict[Place, object]) -> None:
     """Send a value with these changes, and check the cluster."""
     first, second = map(msgspec.msgpack.encode, changed(value, changes))
@@ -343,8 +360,7 @@ async def send(cluster: Cluster, route: Route, value: Any, changes: dict[Place, 
         is_member = isinstance(route.sender, int)
         sender = cluster.by_role[int(route.sender)].node.node_id if is_member else STRANGER
         for _ in range(2):
-            payload = MESSAGE_VERSION + bytes([len(first)]) + first + second
-            receiver.transport.deliver(sender, payload)
+            receiver.transport.deliver(sender, payload_of(first, second))
         await cluster.check(case)
 
 
@@ -368,10 +384,32 @@ def test_no_extreme_value_halts_a_member(name: str) -> None:
 
     async def attack(cluster: Cluster) -> None:
         for number, value in enumerate(values_on(cluster, route)):
-            for place, extreme in changes_of(value):
+            for place, extreme in harmless_changes(route, value):
                 if number == 0 or place[0]:  # The header is the same for all.
                     await send(cluster, route, values_on(cluster, route)[number], {place: extreme})
             await cluster.check_snapshots(repr(value[1]))
+
+    in_cluster(attack)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["leader to follower", "follower to leader"])
+@pytest.mark.parametrize("extreme", EXTREMES[int])
+def test_evidence_of_a_clone_stops_only_that_follower(name: str, extreme: int) -> None:
+    route = ROUTES[name]
+
+    async def attack(cluster: Cluster) -> None:
+        leader, _, bystander = members = cluster.by_role
+        sender = members[int(route.sender)].node.node_id
+        for value in values_on(cluster, route):
+            for place in sorted(dict(changes_of(value))):
+                if shows_a_clone(route, value[1], place):
+                    encoded_parts = map(msgspec.msgpack.encode, changed(value, {place: extreme}))
+                    members[route.receiver].transport.deliver(sender, payload_of(*encoded_parts))
+        await asyncio.sleep(1)
+        await bystander.node.propose(commands.Put("key", "1"))
+        stopped = [member.node.status().error_type for member in (leader, members[1], bystander)]
+        assert stopped in (["", "", ""], ["", "Superseded", ""])
 
     in_cluster(attack)
 
@@ -386,7 +424,7 @@ def test_no_mix_of_extreme_values_halts_a_member(seed: int) -> None:
             for _ in range(100):
                 route = rng.choice(list(ROUTES.values()))
                 value = rng.choice(values_on(cluster, route))
-                changes = rng.sample(list(changes_of(value)), rng.randint(2, 4))
+                changes = rng.sample(harmless_changes(route, value), rng.randint(2, 4))
                 await send(cluster, route, value, dict(changes))
             await cluster.check_snapshots(f"seed {seed}")
 
