@@ -21,6 +21,7 @@ import wraft.core.observability.fault_tolerance
 import wraft.storage.indexeddb
 import wraft.storage.localstorage
 import wraft.transport.keeper
+import wraft.transport.webrtc.browser
 import wraft.transport.webrtc.transport
 import wraft.web.app
 import wraft.web.page.settings
