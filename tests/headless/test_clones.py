@@ -89,3 +89,22 @@ def test_two_running_copies_both_stop_permanently(cluster: Cluster) -> None:
     wait_until(lambda: not original.is_running or original.call("state", "--local").code == 0)
     assert not original.is_running
     assert original.wait() == ExitCode.SUPERSEDED
+
+
+def test_an_old_member_cannot_stop_a_backup_from_which_a_cluster_was_forced(
+    cluster: Cluster,
+) -> None:
+    old = cluster.leader()
+    lost, original = (member for member in cluster.running if member is not old)
+    backup = clone(original, cluster)
+    for _ in range(2):  # The old member remembers a later start than the backup's next one.
+        original.kill()
+        original.start()
+        wait_until(lambda: old.node_id in original.status["connected"])
+    original.kill()
+    lost.kill()
+
+    backup.run("force-new-cluster", "--yes")
+    backup.start()
+    assert old.wait() == ExitCode.REMOVED, old.log
+    assert backup.is_running

@@ -161,14 +161,14 @@ async def test_a_recovering_voter_can_be_the_survivor() -> None:
         assert not survivor.status().recovering
 
 
-async def test_the_survivor_keeps_the_number_of_its_starts() -> None:
-    """Otherwise peers would take its next start for an older one, and ignore it."""
+async def test_the_survivor_is_newer_than_any_other_copy_of_its_journal() -> None:
+    """Otherwise an old member that remembers a later start would stop it as a clone."""
     incarnation = {"memory_epoch": 2, "recovering": True, "start": 7, "nonces": ("a",)}
     storage = stored(journal(Configuration.of([A, B]), superseded=True, **incarnation))
     await recover(storage, A)
     last = decode_record(storage.records[-1])
     assert isinstance(last, Step)
-    assert last.incarnation == Incarnation(2, False, 3, 7, nonces=("a",))
+    assert last.incarnation == Incarnation(2, False, 3, start=1_000_007)
 
 
 # --- the old members ----------------------------------------------------------------------------

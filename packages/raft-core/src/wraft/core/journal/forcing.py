@@ -9,6 +9,7 @@ copies differ. Nothing here applies an entry, so it does not matter how ``State.
 import logging
 import time
 from collections.abc import Collection
+from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -37,6 +38,10 @@ from wraft.core.types import (
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 _log = logging.getLogger("wraft.core")
+
+_SKIPPED_STARTS: Final = 1_000_000
+"""The survivor may be an old copy, such as a backup. It must count as newer than every start of the
+original, or an old member that remembers one would stop it as a clone."""
 
 
 class NewCluster(Struct, frozen=True):
@@ -304,8 +309,7 @@ def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes
     incarnation = Incarnation(
         before.memory_epoch,
         configuration_index=entries[-1].index,
-        start=before.start,
-        nonces=before.nonces,
+        start=before.start + _SKIPPED_STARTS,
     )
     return encode_record(
         Step(sequence, term, restored.node_id, truncate_from, entries, commit_index, incarnation)
