@@ -11,11 +11,11 @@ import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
-from wraft.core import Admin, Stopped
+from wraft.core import Admin, Stopped, StorageInUse
 from wraft.core.types import CLOSED
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import lost_majority
+from wraft.web.administration import lost_majority, new_link
 from wraft.web.administration.new_link import NewLink
 from wraft.web.storage.cluster_store import last_bookmark
 
@@ -106,6 +106,29 @@ async def test_a_device_that_was_away_adds_its_changes_after_a_click(devices: De
     await devices.restarts(bob)
     await has_total(ann, 8)
     assert not bob.page.is_shown("left-behind")
+
+
+@pytest.mark.slow
+async def test_changes_wait_while_another_tab_shows_the_old_link(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def in_another_tab(*_: str) -> None:
+        raise StorageInUse
+
+    ann, bob = await meet(devices, 2)
+    devices.network.disconnect(ann.app.member.me.id, bob.app.member.me.id)
+    bob.app.member.propose(Add(1))
+    make_link(ann)
+    await devices.restarts(ann)
+    await devices.open(bob, ann.key)
+    await bob.until(lambda: bob.page.is_shown("left-behind"))
+    with monkeypatch.context() as patch:
+        patch.setattr(new_link, "lock_member", in_another_tab)
+        bob.page.click("add-left-behind")
+        await bob.shows("message", "Close the tab that shows the old link")
+    bob.page.click("add-left-behind")
+    await devices.restarts(bob)
+    await has_total(ann, 8)
 
 
 @pytest.mark.slow

@@ -170,7 +170,7 @@ class NewLink:
         left_behind = bool(self._left_behind) and banner(
             "left-behind",
             "This device has changes that it made under the old link. The others lack them.",
-            button("Add them", "add-left-behind", lambda: self._restart(self._take_left_behind)),
+            button("Add them", "add-left-behind", lambda: self._start("add", self._on_add)),
         )
         offer = self._notes.offers and banner(
             "link-offer",
@@ -325,6 +325,15 @@ class NewLink:
     async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)
         self._store.move_to(new, time.time())
+
+    async def _on_add(self) -> None:
+        try:
+            for old in self._left_behind:
+                (await lock_member(old.app, old.name, old.name)).release()
+        except StorageInUse:
+            self._document.messages.show("Close the tab that shows the old link, then try again.")
+        else:
+            self._restart(self._take_left_behind)
 
     async def _take_left_behind(self) -> None:
         for old in self._left_behind:
