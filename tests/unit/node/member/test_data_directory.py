@@ -68,7 +68,7 @@ def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path)
 def test_another_cluster_is_refused(tmp_path: Path) -> None:
     directory = DataDirectory.open(tmp_path, create=True)
     directory.save_identity(MEMBER)
-    with pytest.raises(DataDirectoryRefused, match="another cluster: use its cluster key"):
+    with pytest.raises(DataDirectoryRefused, match="another cluster, or last ran with another key"):
         directory.match_identity(msgspec.structs.replace(MEMBER, key_names=("2" * 16,)))
 
 

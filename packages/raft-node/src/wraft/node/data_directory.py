@@ -120,9 +120,9 @@ class DataDirectory:
             return new
         if stored.key_names and set(stored.key_names).isdisjoint(new.key_names):
             raise DataDirectoryRefused(
-                f"{self.path} belongs to a member of another cluster: use its cluster key, or "
-                "another directory. If the key was changed since this member last ran, start it "
-                "once with both keys in its key file"
+                f"{self.path} belongs to a member of another cluster, or last ran with another "
+                "key: use the cluster's current key, or another directory. If this member was away "
+                "while the key was changed, start it once with both keys in its key file"
             )
         if not self.journal.exists():
             return new

@@ -133,7 +133,8 @@ def _examine_stopped(directory: Path, keys: Sequence[str], network: Network) -> 
     identity = read_identity(directory)
     own = "" if identity is None else identity.node_id
     if identity is not None:
-        yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
+        advice = "Start it with `wraft run`. If it exits, its log says what to do."
+        yield Finding("member", f"{own} is not running.", advice)
     yield from _examine_machine(directory, None)
     if keys and (network.introducers or network.keeper):
         if network.keeper:

@@ -95,7 +95,7 @@ def _describe_other_clusters(status: Status) -> Finding:
     for cluster, peers in seen.items():
         newest = max((status.other_clusters[peer] for peer in peers), key=lambda o: o.commit_index)
         text += (
-            f" That of {', '.join(peers)}, {cluster}, has {newest.voters} voters and "
+            f" Cluster {cluster}, with {', '.join(peers)}, has {newest.voters} voters and "
             f"{newest.commit_index} entries."
         )
     return Finding(
