@@ -65,10 +65,10 @@ CLONE_BUGS = (
     Bug(
         "a recovered survivor counts its starts from zero",
         "_record",
-        "start=before.start,",
+        "start=before.start + _SKIPPED_STARTS,",
         "",
         (),
-        shown_by="test_the_survivor_keeps_the_number_of_its_starts",
+        shown_by="test_the_survivor_is_newer_than_any_other_copy_of_its_journal",
     ),
     Bug(
         "a superseded clone starts again",
