@@ -106,7 +106,7 @@ def test_no_write_fails_and_afterwards_the_old_key_is_refused(new_cluster: Clust
             assert "another cluster key" in status_with(old, address).error
             assert status_with(both, address).out
     members[0].stop()
-    assert "use its cluster key" in refusal(members[0], old)
+    assert "use the cluster's current key" in refusal(members[0], old)
 
 
 @only_tcp

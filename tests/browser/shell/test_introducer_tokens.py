@@ -46,8 +46,9 @@ def add_token(site: Site, seconds: float) -> None:
 def test_a_page_connects_with_a_token_of_the_site(guarded: Site, open_page: OpenPage) -> None:
     page = open_page()
     wait_for(page, "running")
-    expect(page.locator("body")).to_contain_text("refuses this one")
-    expect(page.locator("body")).to_contain_text("The token of this device has expired")
+    page.get_by_test_id("invite").click()
+    problem = page.get_by_test_id("invite-problem")
+    expect(problem).to_contain_text("refuses this one: The token of this device has expired")
     add_token(guarded, seconds=300)
     page.reload()
     wait_for(page, "running")
