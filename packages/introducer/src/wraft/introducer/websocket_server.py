@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 
 _SEND_BUFFER_BYTES: Final = 32_768
-"""Enough for 160 KB a second to the other side of the world. By itself, Linux keeps up to 4 MB for
+"""Enough for 160 KB a second to the other side of the world. By default Linux keeps up to 4 MB for
 each connection. Then a few hundred hostile clients take the memory that it has for all."""
 
 

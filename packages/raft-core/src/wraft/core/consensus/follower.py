@@ -161,7 +161,7 @@ def on_forward_reply(raft: RaftState, sender: NodeId, message: ForwardReply) -> 
 def take_answers(raft: RaftState, answers: Sequence[Answer]) -> None:
     """Take the results of applied proposals, whoever sends them: they are final.
 
-    A command that some members cannot apply is refused for good. Other refusals are ignored. A
+    A command that some members cannot apply is refused permanently. Other refusals are ignored. A
     ``Forward`` may arrive twice, so the other one may have been appended. The proposer repeats the
     proposal and gets its result.
     """
