@@ -39,6 +39,9 @@ IMPURE = (
 WITH_LOGGING = ("driver.", "observability.", "state_machine.state_machine")
 """Pure modules that may log: they call code of users, and report its errors."""
 
+WITH_IMPORTS = ("state_machine.releases",)
+"""Pure modules that may find and import code, which is the same in every run."""
+
 WITH_AWAIT = ("interfaces",)
 """Pure modules that may declare coroutines, which others implement."""
 
@@ -71,6 +74,8 @@ def _may_import(module: str, name: str) -> bool:
             return not any(f"{name}.".startswith(f"wraft.core.{other}.") for other in IMPURE)
         case ["random", attribute]:
             return attribute == "Random"
+        case ["ast" | "importlib" | "pathlib" | "sys", *_]:
+            return module in WITH_IMPORTS
         case ["logging", *_]:
             return module.startswith(WITH_LOGGING)
         case parts:

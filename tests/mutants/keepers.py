@@ -101,7 +101,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a rollback returns to the state before an installed snapshot",
         "test_a_command_that_raises_changes_nothing",
         "core/state_machine/state_machine.py",
-        "self._rollback.reset(snapshot.state)",
+        "self.rollback.reset(data)",
         "pass",
     ),
     # Keepers

@@ -303,6 +303,7 @@ class Admin:
             state_version=last.state_version,
             quota_bytes=last.quota_bytes,
             app=last.app,
+            release=last.release,
             metadata=tuple(sorted(metadata.items())),
         ).with_members([driver.raft.node_id], ())
         await begin_with_snapshot(storage, driver.raft.node_id, first, driver.snapshot_of_state())

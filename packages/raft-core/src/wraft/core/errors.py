@@ -22,6 +22,7 @@ RaftError
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
 |   |-- UnsupportedVersion     a later version wrote it. Also for snapshots and peers' messages
+|   |   `-- MissingRelease     the cluster uses a release of the app that this program lacks
 |   |-- JournalDamaged         a record is damaged or missing
 |   |-- WrongJournal           the journal belongs to another member or cluster
 |   |-- StorageInUse           another process or tab has the journal open
@@ -233,6 +234,14 @@ class StorageError(RaftError):
 
 class UnsupportedVersion(StorageError):
     """A message, journal or snapshot was written by a later version. Update this program."""
+
+
+class MissingRelease(UnsupportedVersion):
+    """The cluster uses the release ``number`` of the app, and this program cannot run it."""
+
+    def __init__(self, message: str, number: int = 0) -> None:
+        super().__init__(message)
+        self.number = number
 
 
 class JournalDamaged(StorageError):

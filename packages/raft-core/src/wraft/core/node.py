@@ -180,6 +180,7 @@ class Node(Generic[Command, Result]):
                 cluster=token_hex(8),
                 state_version=self._machine.supported_version,
                 app=self._machine.app,
+                release=self._machine.own.release,
             )
             refused = None
             if isinstance(self._transport, FencingTransport):
@@ -550,8 +551,9 @@ class Node(Generic[Command, Result]):
     def observe_applied(self, callback: Callable[[Command, Result], None]) -> Callable[[], None]:
         """Call ``callback(command, result)`` after each command that this member applies.
 
-        After a restart it is called again for the commands since the last snapshot. It must not
-        change the state. What it raises is logged. Returns a function that removes the callback.
+        After a restart it is called again for the commands since the last snapshot, except those
+        that an earlier release of the app applies. It must not change the state. What it raises is
+        logged. Returns a function that removes the callback.
         """
         return self._notifications.observe_applied(callback)
 
@@ -661,6 +663,7 @@ class Node(Generic[Command, Result]):
             rng=self._rng,
             now=self._clock(),
             state_version=self._machine.supported_version,
+            releases=self._machine.releases.usable,
             app=self._machine.app,
         )
         if raft.amnesia.recovering or raft.amnesia.recovered_alone:

@@ -93,6 +93,16 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
     time: Time = 0
 
 
+class Release(Struct, frozen=True, array_like=True, gc=False):
+    """One version of the code of an app's State (``state_machine.releases``).
+
+    The hash also covers all earlier releases, so it tells apart two builds with the same number.
+    """
+
+    number: Count
+    hash: Name
+
+
 # --- names --------------------------------------------------------------------------------------
 
 _NAMED: Final = re.compile(r"(.+)-[0-9a-f]{8}")

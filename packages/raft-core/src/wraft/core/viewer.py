@@ -70,12 +70,15 @@ class Viewer(Generic[S]):
         An entry that it cannot apply sets ``problem``. With a problem it does nothing.
         """
         before = self.index, self.problem
-        for entry in entries:
-            if entry.index == self.index + 1 and self.problem is None:
-                try:
+        if self.problem is not None:
+            return
+        try:
+            for entry in entries:
+                if entry.index == self.index + 1:
                     self._apply(entry)
-                except RaftError as error:
-                    self.problem = error
+            self._machine.update_state()
+        except RaftError as error:
+            self.problem = error
         if (self.index, self.problem) != before:
             self._notify()
 

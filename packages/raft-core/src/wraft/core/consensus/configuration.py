@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import CLOSED, Count, Name, NodeId, Requester, is_keeper
+from wraft.core.types import CLOSED, Count, Name, NodeId, Release, Requester, is_keeper
 from wraft.core.wire.decoding import MsgpackDecoder
 
 MAX_CONFIGURATION_BYTES: Final = 32 * 1024
@@ -58,6 +58,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     ``app`` names the State of the member that began the cluster.
     ``metadata`` are names with values, sorted (``Admin.set_metadata``).
     ``by`` asked for this entry through the member ``via``. Both are "" in an automatic change.
+    ``release`` applies the commands after this configuration (``extensions.state_versions``).
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -79,6 +80,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     metadata: tuple[tuple[Name, bytes], ...] = ()
     by: Requester = ""
     via: NodeId = ""
+    release: Release | None = None
 
     @classmethod
     def of(

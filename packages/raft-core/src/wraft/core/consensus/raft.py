@@ -60,6 +60,7 @@ from wraft.core.types import (
     LEADER,
     Index,
     NodeId,
+    Release,
     Role,
     Time,
     generation_of,
@@ -106,6 +107,7 @@ class Raft(RaftState):
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
     :param state_version: the latest version of the replicated state that this member can apply
+    :param releases: those of its app that it can run
     :param app: the name of its app
     """
 
@@ -117,13 +119,14 @@ class Raft(RaftState):
         rng: Random,
         now: float,
         state_version: int = 0,
+        releases: tuple[Release, ...] = (),
         app: str = "",
     ) -> None:
         self.amnesia = amnesia.Amnesia()
         self.idleness = idle_heartbeats.Idleness()
         self.keepers = keepers.Keepers()
         self.lagging = lagging.Lagging()
-        self.versions = state_versions.Versions(state_version)
+        self.versions = state_versions.Versions(state_version, releases)
         super().__init__(config, restored, rng=rng, now=now, app=app)
         amnesia.on_start(self, restored.incarnation)
 

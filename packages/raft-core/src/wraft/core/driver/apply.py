@@ -9,7 +9,7 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.remote_clients import RemoteClients
-from wraft.core.errors import StateFailed, UnsupportedVersion
+from wraft.core.errors import MissingRelease, RaftError, StateFailed, UnsupportedVersion
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import (
@@ -17,6 +17,7 @@ from wraft.core.types import (
     CONFIGURATION,
     SKIPPED,
     Entry,
+    Index,
     NodeId,
     RequestId,
     begins_generation,
@@ -24,7 +25,7 @@ from wraft.core.types import (
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 
-def apply_committed(
+def apply_committed(  # noqa: C901 - the hot path: no more calls
     out: Output,
     machine: StateMachine[Any, Any],
     proposals: Proposals,
@@ -37,12 +38,12 @@ def apply_committed(
     that must be repeated. If something cannot be applied, it sets ``StateMachine.problem`` and
     ignores everything from there on.
     """
-    machine.problem, machine.stuck_entry = None, 0
+    machine.problem, machine.stuck_entry, machine.missing_release = None, 0, 0
     if out.install is not None:
         try:
             install(out.install, machine)
         except UnsupportedVersion as error:
-            machine.problem = str(error)
+            _stop(machine, str(error), error)
             return [ApplyFailed(0)]
         proposals.on_snapshot_installed()
         queue.on_snapshot_installed()
@@ -57,7 +58,7 @@ def apply_committed(
                 continue
             client, first, outcomes = _apply_commands(entry, machine)
         except (UnsupportedVersion, StateFailed) as error:
-            machine.problem = f"entry {entry.index} cannot be applied: {error}"
+            _stop(machine, f"entry {entry.index} cannot be applied: {error}", error)
             machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
             follows.append(ApplyFailed(entry.index - 1))
             break
@@ -74,7 +75,24 @@ def apply_committed(
             remote.extend(_answers(proposers[entry.index], outcomes))
     if remote:
         follows.append(Applied(tuple(remote)))
+    if machine.program is not machine.own and out.apply:
+        follows += _update_state(machine, out.apply[-1].index)
     return follows
+
+
+def _update_state(machine: StateMachine[Any, Any], applied: Index) -> list[Input]:
+    try:
+        machine.update_state()
+    except UnsupportedVersion as error:
+        if machine.problem is None:
+            _stop(machine, str(error), error)
+            return [ApplyFailed(applied)]
+    return []
+
+
+def _stop(machine: StateMachine[Any, Any], problem: str, error: RaftError) -> None:
+    machine.problem = problem
+    machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
 
 
 def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
@@ -85,6 +103,8 @@ def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
 
 def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> None:
     """Apply entries whose results the clients and the observers have had already.
+
+    Call ``StateMachine.update_state`` afterwards.
 
     :raises UnsupportedVersion, StateFailed: an entry cannot be applied
     """
@@ -111,10 +131,11 @@ def _apply_commands(
 
 
 def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:
-    """A configuration has the state's version and the quota, and may begin a generation."""
+    """A configuration has the state's version, release and quota, and may begin a generation."""
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
         machine.use_version(configuration.state_version)
+        machine.use_release(configuration.release)
         machine.quota_bytes = configuration.quota_bytes
         machine.timeline.cluster = configuration.cluster
         if begins_generation(entry.term):

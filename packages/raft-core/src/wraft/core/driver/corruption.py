@@ -323,7 +323,7 @@ class CorruptionCheck:
         machine = self._machine
         # What a newer program adds is not in use yet, and a snapshot of an older one lacks it.
         is_ahead = machine.version < machine.supported_version
-        if machine.problem is not None or is_ahead or not is_compared(machine.state):
+        if machine.problem is not None or is_ahead or not is_compared(machine.program.state):
             return b"", b""
         started, size = self._clock(), 0
         try:
@@ -438,6 +438,7 @@ class CorruptionCheck:
             machine.restore(copy.data, then.state_version)
             machine.quota_bytes = then.quota_bytes
             apply_again(raft.log.slice(copy.index + 1, raft.applied_index + 1), machine)
+            machine.update_state()
         except (UnsupportedVersion, StateFailed) as error:
             machine.restore(own, version)
             machine.quota_bytes = quota

@@ -233,6 +233,11 @@ class Driver:
         return self._machine.problem
 
     @property
+    def missing_release(self) -> int:
+        """The number of the cluster's release if this member lacks it; otherwise 0."""
+        return self._machine.missing_release
+
+    @property
     def stuck_entry(self) -> Index:
         """The entry with commands that this member cannot apply; 0 if there is none."""
         return self._machine.stuck_entry

@@ -178,6 +178,8 @@ class DurableQueue:
 
     def take(self, now: float, raft: Raft) -> list[Proposed]:
         """Return the next batch, if none is under way and a majority was there a moment ago."""
+        if self._machine.awaits_release():
+            return []  # The code that has made these commands should apply them.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
             self.deadline = now + self._config.retry_interval
             if batch[0].record.proposed_at is None and not self._store_time(batch):

@@ -14,7 +14,7 @@ from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import Journal
-from wraft.core.types import CONFIGURATION, MAX_COUNT, Entry, NodeId, Term, generation_of
+from wraft.core.types import CONFIGURATION, MAX_COUNT, Entry, NodeId, Release, Term, generation_of
 from wraft.core.wire.records import (
     CheckpointRecord,
     Identity,
@@ -36,12 +36,20 @@ def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
     return encode_record(Identity(1, node_id, bootstraps))
 
 
-def bootstrap_record(node_id: NodeId, cluster: str, state_version: int = 0, app: str = "") -> bytes:
+def bootstrap_record(
+    node_id: NodeId,
+    cluster: str,
+    state_version: int = 0,
+    app: str = "",
+    release: Release | None = None,
+) -> bytes:
     """Encode the second record of a member that starts a new cluster, with itself as only voter.
 
     :param cluster: the id of the cluster
     """
-    configuration = Configuration((node_id,), cluster=cluster, state_version=state_version, app=app)
+    configuration = Configuration(
+        (node_id,), cluster=cluster, state_version=state_version, app=app, release=release
+    )
     data = encode_configuration(configuration)
     entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
     incarnation = Incarnation(configuration_index=1)

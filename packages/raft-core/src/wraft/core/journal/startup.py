@@ -30,7 +30,7 @@ from wraft.core.journal.records import (
     synced_record,
 )
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import CONFIGURATION, NodeId
+from wraft.core.types import CONFIGURATION, NodeId, Release
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 MAX_NONCES: Final = 8
@@ -45,6 +45,7 @@ async def open_journal(
     cluster: str,
     state_version: int = 0,
     app: str = "",
+    release: Release | None = None,
 ) -> Restored:
     """Load a member's journal. A new one gets its first records; they are durable on return.
 
@@ -52,6 +53,7 @@ async def open_journal(
     :param cluster: a random id for that cluster
     :param state_version: the version of the replicated state with which it starts
     :param app: the name of this member's app
+    :param release: the release of the app with which the cluster starts
     :raises WrongApp: the journal belongs to another app
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
@@ -70,7 +72,7 @@ async def open_journal(
         return restored
     records = [first_record(node_id, bootstraps=bootstrap or restored.bootstraps)]
     if bootstrap or restored.bootstraps:
-        records.append(bootstrap_record(node_id, cluster, state_version, app))
+        records.append(bootstrap_record(node_id, cluster, state_version, app, release))
     return await _write_first_records(storage, restored, records)
 
 
@@ -98,9 +100,13 @@ async def prepare_bootstrap(
         await storage.load()
         await append_and_wait(storage, first_record(node_id, bootstraps=machine is None))
         if machine is not None:
-            version = machine.supported_version
+            machine.use_release(machine.own.release)
             first = Configuration(
-                (node_id,), cluster=token_hex(8), state_version=version, app=machine.app
+                (node_id,),
+                cluster=token_hex(8),
+                state_version=machine.supported_version,
+                app=machine.app,
+                release=machine.release,
             )
             await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
     finally:

@@ -112,16 +112,18 @@ class _CheckedMachine(StateMachine[Any, Any]):
         super().on_forced(forced_at)
 
     def check_unchanged(self) -> None:
+        if self.program is not self.own:
+            return
         left, self._left = self._left, None
         try:
-            self._left = self._serializer.save()
+            self._left = self.program.serializer.save()
         except Exception as error:  # noqa: BLE001 - the user's code or values
             changed = f"{self._name} ({error})"
         else:
             if left is None or left == self._left or self._empty is None:
                 return
             earlier = self._new_machine()
-            earlier._serializer.load(left)  # noqa: SLF001 - its own class
+            earlier.program.load(left)
             changed = difference(self.state, earlier.state, self._name) or ""
         if changed and left is not None and self.problem is None:
             self._report_mistake(
@@ -131,9 +133,10 @@ class _CheckedMachine(StateMachine[Any, Any]):
             )
 
     def apply(self, data: bytes, *args: Any, **kwargs: Any) -> _Applied:
-        commands = self.decode_commands(decode_session_commands(data).commands)
+        commands = self.commands_to_apply(decode_session_commands(data).commands)
         kinds = set(map(type, commands))
-        if kwargs.get("skipped") or (kinds <= self._seen and not self._has_time()):
+        is_exempt = kwargs.get("skipped") or self.program is not self.own
+        if is_exempt or (kinds <= self._seen and not self._has_time()):
             self._left = None
             return super().apply(data, *args, **kwargs)
         self._seen |= kinds
@@ -180,7 +183,7 @@ class _CheckedMachine(StateMachine[Any, Any]):
     def _after_restore(self) -> str | None:
         """Return what a member would not get from a snapshot."""
         try:
-            self._left = self._serializer.save()
+            self._left = self.program.serializer.save()
             if self._empty is None:
                 return None
             restored = self._new_machine(self.snapshot())
@@ -199,7 +202,7 @@ class _CheckedMachine(StateMachine[Any, Any]):
 
     def _state_differs(self, other: _Machine) -> str | None:
         # A State with its own snapshots may have caches beside what it saves.
-        if isinstance(self.state, SnapshotState) and other._serializer.save() == self._left:  # noqa: SLF001 - its own class
+        if isinstance(self.state, SnapshotState) and other.program.serializer.save() == self._left:
             return None
         return difference(self.state, other.state, self._name)
 
@@ -270,4 +273,4 @@ def _result(machine: _Machine, outcome: Outcome, command: object) -> object:
 
 def _timers(machine: _Machine) -> list[tuple[float, object]]:
     timers = machine.timeline.timers.values()
-    return [(timer.when, machine.decode_command(timer.command)) for timer in timers]
+    return [(timer.when, machine.commands_to_apply((timer.command,))) for timer in timers]

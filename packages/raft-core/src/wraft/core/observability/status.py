@@ -113,8 +113,10 @@ class Status(Struct, frozen=True, kw_only=True):
     state_problem: str | None = None
     """Why this member applies no more entries; None while it does. It answers no reads then, but
     still stores entries and votes."""
+    missing_release: int = 0
+    """The number of the app's release that the cluster uses, if this member lacks it; else 0."""
     outdated_members: tuple[NodeId, ...] = ()
-    """All members in this situation, as far as this one knows."""
+    """All members that apply no more entries, as far as this one knows."""
     stuck_entry: Index = 0
     """The entry at which this member has stopped, if that has commands; otherwise 0. If no program
     can apply it, skip it: see ``force_new_cluster``."""
@@ -157,6 +159,7 @@ def status_of_member(driver: Driver) -> Status:
         state_problem=driver.state_problem,
         comparison=driver.corruption.comparison(),
         closed=driver.audit.configuration.is_closed,
+        missing_release=driver.missing_release,
         stuck_entry=driver.stuck_entry,
         error_type=driver.error_type,
         quota=driver.quota.usage(),

@@ -14,6 +14,7 @@ from wraft.core.context import Context
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import StateDecoder
 from wraft.core.wire.decoding import may_be_deep, require_shallow
 
@@ -173,9 +174,10 @@ class _Fields:
             setattr(self._state, name, getattr(other, name))
 
 
-def serializer_of(state: Any) -> Serializer:
+def serializer_of(state: Any, version: int | None = None) -> Serializer:
     """Return the serializer for this state.
 
+    :param version: marks what it saves; the default is its ``stored_version``
     :raises InvalidState: the state cannot be saved; the message says what to add
     """
     if isinstance(state, SnapshotState):
@@ -197,7 +199,7 @@ def serializer_of(state: Any) -> Serializer:
             f"fields, or define {_OWN_METHODS}"
         )
     try:
-        serializer = _Fields(state, names, supported_version(state))
+        serializer = _Fields(state, names, version or stored_version(state))
         serializer.check()
     except (TypeError, ValueError, AttributeError, NotImplementedError) as error:
         raise InvalidState(

@@ -3,7 +3,7 @@
 import logging
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import Final, Generic, cast
+from typing import Any, Final, Generic, cast
 
 import msgspec
 
@@ -11,6 +11,7 @@ from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.context import Context
 from wraft.core.errors import (
     InvalidState,
+    MissingRelease,
     OutcomeUnknown,
     QuotaExceeded,
     Refused,
@@ -30,6 +31,7 @@ from wraft.core.state_machine.introspection import (
     takes_context,
     types_of_apply,
 )
+from wraft.core.state_machine.releases import releases_of
 from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
@@ -41,11 +43,12 @@ from wraft.core.state_machine.sessions import (
 )
 from wraft.core.state_machine.stored import CommandDecoder
 from wraft.core.state_machine.timeline import Timeline, Timer
-from wraft.core.types import Index
+from wraft.core.types import Index, Release
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 _log = logging.getLogger("wraft.core")
+_encode: Final = msgspec.msgpack.Encoder().encode
 
 MAX_ERROR_CHARACTERS: Final = 1000
 """The length of an exception's message in a reply. It may quote a whole command."""
@@ -57,6 +60,12 @@ _SKIPPED: Final = Outcome(
     b"and was skipped",
 )
 
+
+_UNREADABLE: Final = msgspec.msgpack.Ext(0, b"")
+"""Stands in for a command that the release in force cannot decode."""
+_REFUSED_AS_UNREADABLE: Final = Outcome(
+    FAILED, b"Refused: This change was not saved, because it is from another version of the app."
+)
 
 _CANNOT_REFUSE: Final = (
     "apply raised Refused, but its changes cannot be taken back: add the parameter "
@@ -72,22 +81,81 @@ class _Snapshot(msgspec.Struct, frozen=True, array_like=True):
     sessions: Sessions
     state: bytes
     timeline: Timeline = msgspec.field(default_factory=Timeline)
+    release: Release | None = None
+    written_by: Release | None = None
+    """The release of the state: ``release``, unless that one could not migrate it."""
 
 
 _decode_snapshot = MsgpackDecoder(_Snapshot).decode
 
 
+class Program:
+    """One version of a State's code, with a state object of its own.
+
+    :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
+    """
+
+    def __init__(self, state: State[Any, Any], release: Release | None) -> None:
+        self.command_type, result_type = types_of_apply(state)
+        self.state = state
+        self.release = release
+        self.sized = state if isinstance(state, SizedState) else None
+        """The state, if it stops growing at the quota."""
+        try:
+            self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type)
+            self.decode_result = MsgpackDecoder(result_type).decode
+        except TypeError as error:
+            raise InvalidState(
+                f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
+            ) from error
+        self.serializer = serializer_of(state, release.number if release else None)
+        self.apply = apply_function(state)
+        self.rollback: Rollback | None = None
+        """Only for a State that takes a context: others shall not pay for it."""
+        if takes_context(state):
+            self.rollback = Rollback(self.serializer, self.serializer.save())
+
+    def load(self, data: bytes) -> None:
+        """Replace the state with one that this version or another one has saved."""
+        self.serializer.load(data)
+        if self.rollback is not None:
+            self.rollback.reset(data)
+
+    def encode_command(self, command: object) -> bytes:
+        """Encode a command, and check that every member can decode it.
+
+        :raises TypeError: ``apply`` does not take this command
+        """
+        try:
+            data = _encode(command)
+            if self.commands.decode(data) != command:  # A subclass may have more fields.
+                self.commands.decode_all((data,))
+        except (TypeError, ValueError, OverflowError, RecursionError) as error:
+            name = type(command).__name__
+            if isinstance(command, Call) and name in commands_of(type(self.state)):
+                raise TypeError(f"an argument of {name} has the wrong type: {error}") from error
+            raise TypeError(f"this {name} is not a command of this state: {error}") from error
+        return data
+
+
 class StateMachine(Generic[Command, Result]):
     """Applies the commands of the log to ``state``, each once.
+
+    In a cluster with releases, each entry is applied by the release that was in force at it. While
+    that is an earlier one, ``state`` is a migrated copy: see ``update_state``.
 
     :param max_clients: see ``sessions.MAX_CLIENTS``. Only tests may pass another number
     :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
     """
 
     def __init__(self, state: State[Command, Result], *, max_clients: int = MAX_CLIENTS) -> None:
-        command_type, result_type = types_of_apply(state)
         self.state = state
-        self._command_type = command_type
+        self.releases = releases_of(type(state))
+        self.own = self.program = Program(state, self.releases.own)
+        """The code of ``state``, and the code that applies the next command."""
+        self.release: Release | None = None
+        """The release that the log has named last; None in a cluster without releases."""
+        self.encode_command: Callable[[Command], bytes] = self.own.encode_command
         self.sessions = Sessions(max_clients=max_clients)
         self.timeline = Timeline()
         self.app = app_name_of(state)
@@ -97,8 +165,6 @@ class StateMachine(Generic[Command, Result]):
         """The version in force at the next command (``interfaces.VersionedState``)."""
         self.quota_bytes = DEFAULT_QUOTA
         """The quota in force at the next command."""
-        self.sized = state if isinstance(state, SizedState) else None
-        """The state, if it stops growing at the quota."""
         self.problem: str | None = None
         """Why this member cannot apply the next entry; None while it can."""
         self.stuck_entry: Index = 0
@@ -109,37 +175,9 @@ class StateMachine(Generic[Command, Result]):
         """Called after each applied command, but not for failed or repeated ones."""
         self.on_failed: Callable[[Exception], None] | None = None
         """Called with what a command or a timer raises, unless that is ``Refused``."""
-        self._encode = msgspec.msgpack.Encoder().encode
-        try:
-            self._commands: CommandDecoder[Command] = CommandDecoder(command_type)
-            self._decode_result = MsgpackDecoder(result_type).decode
-        except TypeError as error:
-            raise InvalidState(
-                f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
-            ) from error
-        self._serializer = serializer_of(state)
-        self.takes_context = takes_context(state)
-        self._apply_in_context = apply_function(state)
-        self._rollback: Rollback | None = None
-        """Only for a State that takes a context: others shall not pay for it."""
-        if self.takes_context:
-            self._rollback = Rollback(self._serializer, self._serializer.save())
-
-    def encode_command(self, command: Command) -> bytes:
-        """Encode a command, and check that every member can decode it.
-
-        :raises TypeError: ``apply`` does not take this command
-        """
-        try:
-            data = self._encode(command)
-            if self._commands.decode(data) != command:  # A subclass may have more fields.
-                self._commands.decode_all((data,))
-        except (TypeError, ValueError, OverflowError, RecursionError) as error:
-            name = type(command).__name__
-            if isinstance(command, Call) and name in commands_of(type(self.state)):
-                raise TypeError(f"an argument of {name} has the wrong type: {error}") from error
-            raise TypeError(f"this {name} is not a command of this state: {error}") from error
-        return data
+        self.missing_release = 0
+        """The number of the cluster's release, if ``problem`` is that this member lacks it."""
+        self.takes_context = self.own.rollback is not None
 
     def decode_command(self, data: bytes) -> Command:
         """Return an encoded command. :raises UnsupportedVersion: this version cannot decode it."""
@@ -169,7 +207,7 @@ class StateMachine(Generic[Command, Result]):
         data = outcome.data
         if outcome.status == FAILED:
             raise command_failure(data)
-        decode: Callable[[bytes], Result] = self._decode_result
+        decode: Callable[[bytes], Result] = self.own.decode_result
         if self.takes_context:
             decode = result_decoder(command, decode)
         try:
@@ -193,7 +231,7 @@ class StateMachine(Generic[Command, Result]):
         outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
         if len(outcomes) == len(batch.commands):
             return outcomes
-        self.decode_commands(batch.commands)
+        self.commands_to_apply(batch.commands)
         return None
 
     def apply(
@@ -240,11 +278,12 @@ class StateMachine(Generic[Command, Result]):
         :raises TypeError: the snapshot could not be restored, so it must not replace the log
         :raises ValueError: likewise
         """
-        state: object = self._serializer.save()
+        state: object = self.program.serializer.save()
         if not isinstance(state, bytes):
             kind = type(state).__name__
             raise TypeError(f"{type(self.state).__name__}.snapshot must return bytes, not {kind}")
-        return self._encode(_Snapshot(self.sessions, state, self.timeline))
+        written_by = self.release and self.program.release
+        return _encode(_Snapshot(self.sessions, state, self.timeline, self.release, written_by))
 
     def state_in(self, snapshot: bytes) -> bytes:
         """Return the part of a snapshot that the State has made."""
@@ -255,13 +294,13 @@ class StateMachine(Generic[Command, Result]):
         # Not the stored results: they are encoded, with sets in any order and Python's messages.
         sessions, timeline = self.sessions, self.timeline
         timers = {
-            number: (timer.when, self.decode_command(timer.command))
+            number: (timer.when, self.commands_to_apply((timer.command,))[0])
             for number, timer in timeline.timers.items()
         }
         return digest_of(
-            self.state,
+            self.program.state,
             version=self.supported_version,
-            commands=self._command_type,
+            commands=self.program.command_type,
             beside=(sessions.command_count, timeline.now, timeline.next_timer, timers),
         )
 
@@ -277,6 +316,62 @@ class StateMachine(Generic[Command, Result]):
             )
         self.version = version
 
+    def use_release(self, release: Release | None) -> None:
+        """Apply the next commands with this release, which takes over the state by its ``migrate``.
+
+        If that fails, the earlier code stays in force, so that a later release can still take over.
+
+        :raises UnsupportedVersion: this member lacks the release, or is the one that has failed
+        """
+        if release is None or release == self.release:
+            return
+        program = self._program_of(release)
+        try:
+            if self.release is not None:  # Otherwise the cluster begins with this release.
+                self._migrate_to(program)
+        except UnsupportedVersion as error:
+            if program is self.own or isinstance(error.__cause__, MemoryError):
+                raise
+            program = self.program
+        self._use(release, program)
+
+    def update_state(self) -> None:
+        """Bring ``state`` up to date, after an earlier release has applied entries.
+
+        :raises UnsupportedVersion: ``migrate`` has failed
+        """
+        if self.program is not self.own:
+            self._migrate_to(self.own)
+
+    def awaits_release(self) -> bool:
+        """Whether the cluster has yet to switch to this member's release."""
+        return self.release is not None and self.release != self.own.release
+
+    def _use(self, release: Release | None, program: Program) -> None:
+        self.release, self.program = release, program
+        self.takes_context = bool(self.own.rollback or program.rollback)
+
+    def _program_of(self, release: Release | None) -> Program:
+        if release is None or release == self.own.release:
+            return self.own
+        if release not in self.releases.usable:
+            raise MissingRelease(self.releases.explain_missing(release), release.number)
+        try:
+            return Program(self.releases.load(release.number), release)
+        except Exception as error:
+            raise UnsupportedVersion(
+                f"release {release.number} of the app cannot be loaded ({error!r}): restore its "
+                "files, and keep the packages that it imports"
+            ) from error
+
+    def _migrate_to(self, program: Program) -> None:
+        try:
+            program.load(self.program.serializer.save())
+        except Exception as error:
+            raise UnsupportedVersion(
+                f"the data of an earlier release cannot be migrated: {error}"
+            ) from error
+
     def on_forced(self, forced_at: int) -> None:
         """A new cluster was forced after the last command. See ``ForcedState``.
 
@@ -284,13 +379,14 @@ class StateMachine(Generic[Command, Result]):
         """
         # Clients have seen the counts of lost commands. A ``proposed_at`` must not be ahead.
         self.sessions.command_count = max(self.sessions.command_count, forced_at)
-        if isinstance(self.state, ForcedState):
+        state, rollback = self.program.state, self.program.rollback
+        if isinstance(state, ForcedState):
             try:
-                self.state.on_forced(forced_at)
+                state.on_forced(forced_at)
             except Exception as error:
                 raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
-            if self._rollback is not None:
-                self._rollback.record(partial(self.state.on_forced, forced_at))
+            if rollback is not None:
+                rollback.record(partial(state.on_forced, forced_at))
 
     def restore(self, data: bytes, version: int = 0) -> None:
         """Replace the state and the sessions with a snapshot, perhaps of another member.
@@ -301,7 +397,11 @@ class StateMachine(Generic[Command, Result]):
         self.use_version(version)
         try:
             snapshot = _decode_snapshot(data)
-            self._serializer.load(snapshot.state)
+            self._program_of(snapshot.release)  # Raises if this member lacks it.
+            program = self._program_of(snapshot.written_by)
+            program.load(snapshot.state)
+        except UnsupportedVersion:
+            raise
         except Exception as error:
             # The user's code may have restored half of the state, so nothing more can be applied.
             raise UnsupportedVersion(
@@ -309,26 +409,38 @@ class StateMachine(Generic[Command, Result]):
             ) from error
         self.sessions = snapshot.sessions
         self.timeline = snapshot.timeline
-        if self._rollback is not None:
-            self._rollback.reset(snapshot.state)
+        self._use(snapshot.release, program)
+        self.update_state()
 
     def decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
         """Return encoded commands. Raises what ``decode_command`` raises."""
         try:
-            return self._commands.decode_all(encoded)
+            return self.own.commands.decode_all(encoded)
         except msgspec.DecodeError as error:
-            raise UnsupportedVersion(
-                f"a command in the log cannot be read by this version of the state: {error}"
-            ) from error
+            raise _unsupported_command(error) from error
+
+    def commands_to_apply(self, encoded: Collection[bytes]) -> list[Any]:
+        """Decode commands for the code in force. Raises what ``decode_command`` raises.
+
+        All members run the same release, so they can all refuse a command that it does not have.
+        """
+        try:
+            return self.program.commands.decode_all(encoded)
+        except msgspec.DecodeError as error:
+            if self.release is None:
+                raise _unsupported_command(error) from error
+        if len(encoded) == 1:
+            return [_UNREADABLE]
+        return [self.commands_to_apply((data,))[0] for data in encoded]
 
     def _apply_all(self, encoded: Collection[bytes], batch: SessionCommands) -> list[Outcome]:
-        commands = self.decode_commands(encoded)
-        encode, on_applied = self._encode, self.on_applied
+        program, commands = self.program, self.commands_to_apply(encoded)
+        on_applied = self.on_applied
         outcomes: list[Outcome] = []
         applied: list[tuple[Command, Result]] = []
         apply: Callable[[Command], Result]
-        if self._rollback is None:
-            apply = cast("ApplyState[Command, Result]", self.state).apply
+        if program.rollback is None:
+            apply = cast("ApplyState[Command, Result]", program.state).apply
         else:
             all_data, count = tuple(encoded), self.sessions.command_count
             sender = batch.sender or f"client:{batch.client}"
@@ -337,16 +449,19 @@ class StateMachine(Generic[Command, Result]):
                 place = len(outcomes)
                 return self._apply_or_roll_back(command, all_data[place], sender, count + place)
 
-        if self.sized is not None and self.is_full():
-            apply = partial(self._apply_at_quota, apply, self.sized)
+        if program.sized is not None and self.is_full():
+            apply = partial(self._apply_at_quota, apply, program.sized)
         timers = self.timeline.timers
         for command in commands:
             if timers:
                 applied += self._run_timers()
+            if command is _UNREADABLE:
+                outcomes.append(_REFUSED_AS_UNREADABLE)
+                continue
             try:
                 result = apply(command)
                 try:
-                    data = encode(result)
+                    data = _encode(result)
                 except (TypeError, ValueError, OverflowError) as error:
                     message = f"applied, but its result cannot be encoded: {type(error).__name__}"
                     outcomes.append(Outcome(FAILED, message.encode()))
@@ -367,7 +482,7 @@ class StateMachine(Generic[Command, Result]):
         return outcomes
 
     def _report(self, applied: Iterable[tuple[Command, Result]]) -> None:
-        if self.on_applied is not None:
+        if self.on_applied is not None and self.program is self.own:
             for command, result in applied:
                 self.on_applied(command, result)
 
@@ -387,7 +502,7 @@ class StateMachine(Generic[Command, Result]):
             raise StateFailed(text) from error.__cause__
         if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
             raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
-        if isinstance(error, Refused) and self._rollback is not None:
+        if isinstance(error, Refused) and self.program.rollback is not None:
             name = Refused.__name__
         else:
             if isinstance(error, Refused):
@@ -406,12 +521,12 @@ class StateMachine(Generic[Command, Result]):
 
         :param number: no other command or timer has it
         """
-        timeline, rollback = self.timeline, cast("Rollback", self._rollback)
+        timeline, rollback = self.timeline, cast("Rollback", self.program.rollback)
         seed = timeline.cluster, number, round(timeline.now * 1e6)
         arguments = sender, timeline.now, self.version, seed, timeline.next_timer
         context = Context(*arguments)
         try:
-            result: Result = self._apply_in_context(command, context)
+            result: Result = self.program.apply(command, context)
             if context.timers:
                 timers = context.timers.items()
                 timeline.update(
@@ -430,7 +545,7 @@ class StateMachine(Generic[Command, Result]):
         return result
 
     def _apply_again(self, data: bytes, arguments: tuple[str, float, int, object, int]) -> None:
-        self._apply_in_context(self._commands.decode(data), Context(*arguments))
+        self.program.apply(self.program.commands.decode(data), Context(*arguments))
 
     def _encode_timer(self, when: float, command: Command) -> Timer:
         if (needed := self.version_needed_by(command)) > self.version:
@@ -440,7 +555,8 @@ class StateMachine(Generic[Command, Result]):
                 f"set it only if context.version >= {needed}"
             )
         # Encoded anew: one member may have 1 where another, after a snapshot, has 1.0.
-        return Timer(when, self._encode(self._commands.decode(self.encode_command(command))))
+        program = self.program
+        return Timer(when, _encode(program.commands.decode(program.encode_command(command))))
 
     def _run_timers(self, *, skipped: bool = False) -> list[tuple[Command, Result]]:
         """Apply the commands of the timers that are due, or drop them. Returns what was applied."""
@@ -448,9 +564,12 @@ class StateMachine(Generic[Command, Result]):
         for timer, data in self.timeline.take_due():
             if skipped:
                 continue
-            if self._rollback is None:
+            if self.program.rollback is None and self.release is None:
                 raise UnsupportedVersion("the state has timers, but this program takes no context")
-            command = self.decode_command(data)
+            (command,) = self.commands_to_apply((data,))
+            if command is _UNREADABLE or self.program.rollback is None:
+                _log.warning("a timer is dropped, because the release in force lacks its command")
+                continue
             try:
                 applied.append((command, self._apply_or_roll_back(command, data, "", -timer)))
             except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
@@ -461,8 +580,9 @@ class StateMachine(Generic[Command, Result]):
 
     def counted_size(self) -> int | None:
         """Return the size that is compared with the quota; None if the state does not tell it."""
+        sized = self.program.sized
         try:
-            return None if self.sized is None else int(self.sized.state_size())
+            return None if sized is None else int(sized.state_size())
         except Exception:  # noqa: BLE001 - the user's code. It fails on every member alike.
             return None
 
@@ -479,6 +599,12 @@ class StateMachine(Generic[Command, Result]):
                 "would make it larger, so nothing was changed: delete data, or raise the quota"
             )
         return apply(command)
+
+
+def _unsupported_command(error: msgspec.DecodeError) -> UnsupportedVersion:
+    return UnsupportedVersion(
+        f"a command in the log cannot be read by this version of the state: {error}"
+    )
 
 
 def _skip_all(commands: Collection[bytes], _batch: SessionCommands) -> list[Outcome]:

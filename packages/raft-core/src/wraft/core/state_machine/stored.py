@@ -105,6 +105,8 @@ class StateDecoder:
         if written_by < self._version and self._migrate is not None:
             try:
                 stored = self._migrate(stored, written_by)
+            except MemoryError:
+                raise  # Other members may succeed.
             except Exception as error:
                 raise Misfit(
                     f"{self._name}.migrate(data, {written_by}) has raised {error!r}: correct it. "

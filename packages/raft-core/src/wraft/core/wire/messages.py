@@ -18,6 +18,7 @@ from wraft.core.types import (
     Index,
     Name,
     NodeId,
+    Release,
     Requester,
     RequestId,
     Term,
@@ -574,7 +575,8 @@ class Header(Struct, frozen=True, array_like=True):
     new cluster was forced, and ``survivor`` names the latest forcing; "" if the sender does not
     know it. ``state_version`` is the latest version of the replicated state that it can apply.
     Without ``can_apply``, it has stopped at an entry that it cannot apply. ``voter_priority`` is
-    that of its ``Config``. ``app`` names its State; a keeper has none.
+    that of its ``Config``. ``app`` names its State; a keeper has none. ``upgrade`` is its
+    cluster's release and its own, if its own is a successor.
     """
 
     cluster: Name = ""
@@ -584,6 +586,7 @@ class Header(Struct, frozen=True, array_like=True):
     can_apply: bool = True
     voter_priority: Count = 2
     app: Name = ""
+    upgrade: tuple[Release, Release] | None = None
 
     @property
     def cluster_id(self) -> str:

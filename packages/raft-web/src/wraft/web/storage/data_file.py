@@ -15,6 +15,7 @@ from typing import Any, Final
 import msgspec
 
 from wraft.core import SnapshotState
+from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import Misfit, StateDecoder
 from wraft.transport.common.decoding import Count, JsonDecoder
 
@@ -38,7 +39,7 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
 
 def encode_file(app: str, state: Any) -> str:
     """Return the text of a file with this state. Raises what the State's `snapshot` raises."""
-    version = getattr(state, "state_version", 0)
+    version = stored_version(state)
     if isinstance(state, SnapshotState):
         file = _File(app, version, snapshot=state.snapshot())
     elif fields := _exact_json(state):
@@ -70,7 +71,7 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
     if file.app != app:
         other = file.app[:_MAX_QUOTED]
         raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
-    if file.state_version > getattr(empty, "state_version", 0):
+    if file.state_version > stored_version(empty):
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     try:
         return _decode_state(file, empty)
@@ -84,7 +85,7 @@ def _decode_state(file: _File, empty: Any) -> Any:
     if file.snapshot is not None and isinstance(empty, SnapshotState):
         empty.restore(file.snapshot)
         return empty
-    decoder = StateDecoder(type(empty), getattr(empty, "state_version", 0))
+    decoder = StateDecoder(type(empty), stored_version(empty))
     if file.snapshot is not None:
         return decoder.decode(file.snapshot, file.state_version)
     fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.state_version)

@@ -5,6 +5,10 @@ of its messages which version of the state it can apply. The leader raises the v
 cluster, with a configuration entry, once every member can apply it. It never goes down. So the
 version in force at an entry is that of the last configuration before it, on every member.
 
+An app that was built for browsers has releases instead (``state_machine.releases``). Its members
+cannot be restarted in turn, so the leader switches to a newer release as soon as one member has it.
+A cluster that began without a release never gets one: nobody knows what code applied its log.
+
 A member may still get an entry that it cannot apply: it was started with an older program, say. Its
 state stays where it is, but it stores entries and votes as before, so the cluster loses no fault
 tolerance. A restart with a newer program continues from there. Meanwhile it should not lead,
@@ -23,7 +27,7 @@ from msgspec import Struct
 
 from wraft.core.consensus.effects import ApplyFailed
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import NodeId, RequestId
+from wraft.core.types import NodeId, Release, RequestId
 from wraft.core.wire.messages import (
     NO_HEADER,
     TOO_NEW,
@@ -38,6 +42,8 @@ class Versions(Struct):
 
     own: int
     """The latest version of the state that it knows."""
+    releases: tuple[Release, ...] = ()
+    """The releases that it can run. The last is its own."""
     can_apply: bool = True
     """Whether it can apply the next entry."""
     has_waited: bool = False
@@ -106,6 +112,22 @@ def version_of(raft: RaftState, member: NodeId) -> int:
     if member == raft.node_id:
         return raft.versions.own
     return raft.headers.get(member, NO_HEADER).state_version
+
+
+def own_upgrade(raft: RaftState) -> tuple[Release, Release] | None:
+    """Return the cluster's release and this member's, if this member's succeeds it."""
+    current, releases = raft.configuration.release, raft.versions.releases
+    if current is not None and current in releases[:-1] and raft.versions.can_apply:
+        return current, releases[-1]
+    return None
+
+
+def next_release(raft: RaftState) -> Release | None:
+    """Return the newest successor of the cluster's release that a member has, if any."""
+    headers = (raft.headers.get(peer, NO_HEADER) for peer in sorted(raft.configuration.replicas))
+    upgrades = filter(None, [own_upgrade(raft), *(header.upgrade for header in headers)])
+    successors = [new for old, new in upgrades if old == raft.configuration.release]
+    return max(successors, key=lambda release: release.number, default=None)
 
 
 def refuse_too_new(raft: RaftState, request: RequestId) -> Answer:

@@ -68,6 +68,7 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
         app=raft.app,
         by=item.by,
         via=raft.node_id,
+        release=raft.versions.releases[-1] if raft.versions.releases else None,
     )
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))

@@ -20,7 +20,7 @@ from wraft.core.consensus.configuration import (
     encoded_size,
 )
 from wraft.core.consensus.extensions import amnesia
-from wraft.core.consensus.extensions.state_versions import common_version
+from wraft.core.consensus.extensions.state_versions import common_version, next_release
 from wraft.core.consensus.membership.automatic import next_configuration, next_learners
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
@@ -197,11 +197,12 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
 
 def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
     configuration = raft.configuration
-    if (
-        configuration.state_version < raft.versions.own
-        and raft.commit_index >= raft.configuration_index
-        and not configuration.is_closed  # All members begin its successor with one version.
-    ):
+    # All members begin the successor of a closed cluster with one version.
+    if raft.commit_index < raft.configuration_index or configuration.is_closed:
+        return
+    if configuration.release is not None and (release := next_release(raft)):
+        append(raft, leadership, replace(configuration, release=release))
+    elif configuration.state_version < raft.versions.own:
         version = common_version(raft)
         if version > configuration.state_version:
             append(raft, leadership, replace(configuration, state_version=version))

@@ -17,6 +17,7 @@ Two clusters stay separate until a person stops one of them. Its members can the
 one with empty storages.
 """
 
+from wraft.core.consensus.extensions.state_versions import own_upgrade
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import WrongApp
 from wraft.core.types import NodeId, generation_of, is_keeper
@@ -39,6 +40,7 @@ def own_header(raft: RaftState) -> Header:
         raft.versions.can_apply,
         raft.config.voter_priority,
         raft.app,
+        own_upgrade(raft),
     )
 
 

@@ -1,0 +1,223 @@
+"""Releases: saved copies of a State's code, so that an update cannot rewrite history.
+
+``wraft web build`` writes them into the app's package::
+
+    shop/_releases/__init__.py        RELEASES = [(hash, "shop.state:Shop", checksum), ...]
+    shop/_releases/r1/shop/state.py   release 1
+
+A copy is imported only when the log needs it. ``StateMachine.use_release`` switches between them.
+"""
+
+import ast
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
+from importlib import import_module
+from importlib.util import resolve_name
+from operator import attrgetter
+from pathlib import Path
+from typing import Any, Final
+
+from wraft.core.types import Release
+
+FOLDER: Final = "_releases"
+
+_VIEW_PACKAGES: Final = ("wraft.web.", "js.", "pyodide.", "pyscript.")
+
+
+class Releases:
+    """The releases of one State class; none if it is not the State of a built app."""
+
+    def __init__(self, kind: type) -> None:
+        self.is_draft = False
+        """Set by ``wraft web dev``: the code is being edited, so nothing is pinned or verified."""
+        self._package = kind.__module__.partition(".")[0]
+        self._index = _read_index(self._package)
+        if self._index and self._index[-1][1] != f"{kind.__module__}:{kind.__qualname__}":
+            self._index = []
+        self.all = tuple(Release(place + 1, row[0]) for place, row in enumerate(self._index))
+        """The oldest first."""
+        self._is_edited = bool(self.all) and not self._is_latest(kind.__module__)
+
+    @property
+    def usable(self) -> tuple[Release, ...]:
+        """All releases if the running code is the last of them; otherwise none."""
+        return () if self.is_draft or self._is_edited else self.all
+
+    @property
+    def own(self) -> Release | None:
+        """The release that the running code is."""
+        return self.usable[-1] if self.usable else None
+
+    def explain_missing(self, release: Release) -> str:
+        """Return why a release is not among the usable ones, and what to do."""
+        uses = f"the cluster uses release {release.number} of the app"
+        if release in self.all:
+            return f"{uses}, and this State is not a release: run the code that was built last"
+        if release.number <= len(self.all):
+            return f"{uses} from another build than this one: run the code that was deployed"
+        return f"{uses}, which this program lacks: update it"
+
+    def load(self, number: int) -> Any:
+        """Import a release and return its empty state. Raises whatever its code raises."""
+        module, _, name = self._index[number - 1][1].partition(":")
+        return attrgetter(name)(import_module(f"{self._package}.{FOLDER}.r{number}.{module}"))()
+
+    def _is_latest(self, module: str) -> bool:
+        folder = Path(next(iter(sys.modules[self._package].__path__)))
+        if sys.platform == "emscripten" or _file_of(module, folder) is None:
+            return True  # The builder has compared them, or there is only bytecode.
+        saved = read_release(folder / FOLDER / f"r{len(self.all)}")
+        return is_same_code(extract(module, folder), saved)
+
+
+releases_of: Final[Callable[[type], Releases]] = cache(Releases)
+"""Returns the releases of a State class, always the same object."""
+
+
+def stored_version(state: object) -> int:
+    """Return the number that marks this State's snapshots and files, and that ``migrate`` gets."""
+    return len(releases_of(type(state)).all) or getattr(state, "state_version", 0)
+
+
+def _read_index(package: str) -> list[tuple[str, ...]]:
+    if not hasattr(sys.modules.get(package), "__path__"):
+        return []
+    try:
+        return list(import_module(f"{package}.{FOLDER}").RELEASES)
+    except ModuleNotFoundError:
+        return []
+
+
+# --- the code of a release ------------------------------------------------------------------------
+
+
+def extract(module: str, package: Path) -> dict[str, str]:
+    """Return the files of a release by their paths in its folder, such as "shop/state.py".
+
+    They are the State's module and all that it imports from its package, without comments,
+    docstrings and view code. Their imports of each other are relative.
+
+    :param package: the folder of the top-level package of ``module``
+    :raises SyntaxError: one of them is not valid Python
+    """
+    files: dict[str, str] = {}
+    wanted = [module]
+    while wanted:
+        path = _file_of(wanted.pop(), package)
+        if path is not None and (name := path.relative_to(package.parent).as_posix()) not in files:
+            statements = ast.parse(path.read_bytes(), path).body
+            copier = _Copier(name.split("/")[:-1], package)
+            tree = copier.visit(ast.Module(list(_without_view(statements)), []))
+            files[name] = ast.unparse(tree) + "\n"
+            wanted += copier.imported
+    for name in list(files):
+        for parent in Path(name).parents:
+            files.setdefault((parent / "__init__.py").as_posix(), "")
+    return dict(sorted(files.items()))
+
+
+def read_release(folder: Path) -> dict[str, str]:
+    """Return the files of a saved release, as ``extract`` does."""
+    paths = sorted(folder.rglob("*.py"))
+    return {one.relative_to(folder).as_posix(): one.read_text(encoding="utf-8") for one in paths}
+
+
+def is_same_code(one: Mapping[str, str], other: Mapping[str, str]) -> bool:
+    """Whether these files differ only in comments and layout, which depends on Python's version."""
+    return one.keys() == other.keys() and all(
+        ast.dump(ast.parse(one[name])) == ast.dump(ast.parse(other[name])) for name in one
+    )
+
+
+def _file_of(module: str, package: Path) -> Path | None:
+    top, *parts = module.split(".")
+    path = package.joinpath(*parts)
+    files = [path / "__init__.py"] + [path.with_suffix(".py")] * bool(parts)
+    return next((one for one in files if top == package.name and one.is_file()), None)
+
+
+def _without_view(statements: list[ast.stmt]) -> Iterator[ast.stmt]:
+    """Leave out the statements that use the browser or the view layer, even indirectly."""
+    names = {statement: _names_in(statement) for statement in statements}
+    view = set(filter(_imports_view, statements))
+    while True:
+        defined = {name for statement in view for name in names[statement][0]}
+        more = {statement for statement in statements if names[statement][1] & defined}
+        if more <= view:
+            return (statement for statement in statements if statement not in view)
+        view |= more
+
+
+def _imports_view(statement: ast.stmt) -> bool:
+    return any(
+        f"{getattr(node, 'module', None) or ''}.{alias.name}.".lstrip(".").startswith(
+            _VIEW_PACKAGES
+        )
+        for node in ast.walk(statement)
+        if isinstance(node, ast.Import) or (isinstance(node, ast.ImportFrom) and not node.level)
+        for alias in node.names
+    )
+
+
+def _names_in(statement: ast.stmt) -> tuple[set[str], set[str]]:
+    """Return the global names that a statement defines, and those that it uses."""
+    nodes = list(ast.walk(statement))
+    names = [node for node in nodes if isinstance(node, ast.Name)]
+    local = {node.id for node in names if isinstance(node.ctx, ast.Store)}
+    local |= {node.arg for node in nodes if isinstance(node, ast.arg)}
+    match statement:
+        case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name) | ast.ClassDef(name=name):
+            defined = {name}
+        case ast.Assign(targets=[ast.Name(name)]) | ast.AnnAssign(target=ast.Name(name)):
+            defined = {name}
+        case _:
+            aliases = [node for node in nodes if isinstance(node, ast.alias)]
+            defined = {alias.asname or alias.name.partition(".")[0] for alias in aliases}
+    return defined, {node.id for node in names} - local
+
+
+class _Copier(ast.NodeTransformer):
+    """Drops docstrings, and points the imports of the app's modules at their copies.
+
+    :param folders: those above the module, beginning with its top-level package
+    """
+
+    def __init__(self, folders: list[str], package: Path) -> None:
+        self.imported: list[str] = []
+        self._folders = folders
+        self._package = package
+        self._level = len(folders) + 1
+
+    def generic_visit(self, node: ast.AST) -> ast.AST:
+        if isinstance(node, ast.Module | ast.ClassDef | ast.FunctionDef):
+            node.body = [
+                one
+                for one in node.body
+                if not (isinstance(one, ast.Expr) and isinstance(one.value, ast.Constant))
+            ] or [ast.Pass()]
+        return super().generic_visit(node)
+
+    def visit_ImportFrom(self, node: ast.ImportFrom) -> ast.AST:
+        module = resolve_name("." * node.level + (node.module or ""), ".".join(self._folders))
+        if module.partition(".")[0] != self._package.name:
+            return node
+        for alias in node.names:
+            inner = f"{module}.{alias.name}"
+            self.imported.append(inner if _file_of(inner, self._package) else module)
+        return ast.ImportFrom(module, node.names, self._level)
+
+    def visit_Import(self, node: ast.Import) -> list[ast.AST]:
+        made: list[ast.AST] = []
+        for alias in node.names:
+            parts = alias.name.split(".")
+            if parts[0] != self._package.name:
+                made.append(ast.Import([alias]))
+                continue
+            # `import a.b` binds `a`, which gets the attribute `b` when that is imported.
+            steps = [(parts, alias.asname)] if alias.asname else [(parts, "_"), (parts[:1], None)]
+            for (*above, last), asname in steps:
+                self.imported.append(".".join([*above, last]))
+                names = [ast.alias(last, asname)]
+                made.append(ast.ImportFrom(".".join(above) or None, names, self._level))
+        return made
