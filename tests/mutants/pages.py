@@ -135,6 +135,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "record = replace(_decode(data), client=self._client)",
     ),
     Mutant(
+        "a pending change that an update has made unreadable is dropped silently",
+        "test_the_user_is_told_of_a_change_that_the_updated_page_cannot_read",
+        "core/driver/durable_queue.py",
+        "if record.state_version > self._machine.supported_version:",
+        "if True:",
+    ),
+    Mutant(
         "the status bar counts half of the voters as a majority",
         "test_no_sentence_claims_more_than_the_status_says",
         "web/notices/saving.py",

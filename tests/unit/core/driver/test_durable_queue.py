@@ -1,21 +1,26 @@
 """Queued commands are applied in order, each once, also over restarts."""
 
 from math import inf
+from typing import Annotated
 
 import pytest
+from msgspec import Meta, Struct
 
-from tests.unit.core.driver.queue_rig import QueueRig, Text
+from tests.unit.core.driver.queue_rig import QueueRig, Text, Texts
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry, lowered
+from wraft.core.consensus.effects import Proposed
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
     OutcomeUnknown,
     Overloaded,
+    Refused,
     StorageFailed,
     TooLarge,
 )
 from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NOOP, Entry
 from wraft.core.wire.messages import (
     NOT_LEADER,
@@ -150,9 +155,22 @@ def test_a_command_of_a_clone_is_not_applied_again(*, expires: bool) -> None:
 def test_a_snapshot_can_contain_the_batch_under_way() -> None:
     rig = QueueRig()
     rig.machine.apply(rig.propose("a").data)
+    rig.add("b")
     rig.queue.on_snapshot_installed()
-    assert rig.queue.take(0.0, rig.raft) == []
     assert rig.results == [1]
+    rig.apply(rig.propose())
+    assert rig.texts == ["a", "b"]
+
+
+def test_a_replayed_command_ends_without_a_leader() -> None:
+    rig = QueueRig()
+    before = rig.propose("bad", "a")
+    rig.add("b")
+    rig.raft.leader = None
+    rig.restart()
+    rig.apply(before)
+    pending = [item.command for item in rig.queue.commands.values() if item.error is None]
+    assert (rig.texts, pending) == (["a"], [Text("b")])
 
 
 def test_a_lost_removal_repeats_nothing() -> None:
@@ -259,6 +277,62 @@ def test_a_record_of_a_newer_program_stays_for_it() -> None:
     rig.add("a")
     assert list(rig.storage) == [7, 8]
     assert len(rig.queue.commands) == 1
+
+
+# --- updates ------------------------------------------------------------------------------------
+
+
+class Short(Struct, frozen=True):
+    text: Annotated[str, Meta(max_length=1)]
+
+
+class ShortTexts(Texts):
+    """The next version cannot decode longer texts."""
+
+    def apply(self, command: Short) -> int:  # type: ignore[override]
+        return super().apply(Text(command.text))
+
+
+def update(rig: QueueRig, state: Texts) -> list[Proposed]:
+    snapshot, rig.machine = rig.machine.snapshot(), StateMachine(state)
+    rig.machine.restore(snapshot, 1)
+    return rig.restart()
+
+
+def test_a_command_that_the_new_program_cannot_decode_is_refused_and_others_continue() -> None:
+    rig = QueueRig()
+    rig.add("a", "long", "b")
+    batches = update(rig, ShortTexts())
+    while batches:
+        batches = rig.apply(*batches)
+    assert rig.texts == ["a", "b"]
+    (item,) = rig.queue.commands.values()
+    assert (item.is_obsolete, item.command, type(item.error)) == (True, {"text": "long"}, Refused)
+
+
+def test_such_a_command_is_not_refused_if_it_was_applied_before() -> None:
+    rig = QueueRig()
+    rig.machine.apply(rig.propose("long").data)
+    assert update(rig, ShortTexts()) == []
+    assert (rig.texts, rig.queue.commands, rig.storage) == (["long"], {}, {})
+
+
+def test_a_command_of_a_later_version_waits_while_the_program_is_rolled_back() -> None:
+    class Earlier(ShortTexts):
+        state_version = 1
+
+    rig = QueueRig()
+    rig.add("new")
+    assert update(rig, Earlier()) == []
+    assert len(update(rig, Texts())) == 1
+
+
+def test_a_member_that_cannot_apply_the_log_neither_proposes_nor_refuses() -> None:
+    rig = QueueRig()
+    rig.add("long", "a")
+    rig.machine = StateMachine(ShortTexts())
+    rig.machine.problem = "it is out of date"
+    assert (rig.restart(), rig.results) == ([], [])
 
 
 # --- A driver proposes the commands of its durable queue -----------------------------------------

@@ -38,9 +38,11 @@ class Counter(msgspec.Struct):
         return self.total
 
 
-def make_node(queue: dict[int, bytes] | None = None, *, bootstrap: bool = True) -> Node[Add, int]:
+def make_node(
+    queue: dict[int, bytes] | None = None, *, bootstrap: bool = True, state: Any = None
+) -> Node[Add, int]:
     return Node(
-        Counter(),
+        state or Counter(),
         node_id="aaaaaaaaaaaaaaaa",
         storage=MemoryStorage(),
         transport=MemoryNetwork().transport(),
@@ -132,6 +134,41 @@ async def test_the_optimistic_state_has_the_changes_that_wait(html: FakePage) ->
         for amount in (1, 13, 2):
             member.propose(Add(amount))
         assert (member.optimistic_state, member.state) == (Counter(3), Counter(0))
+
+
+async def test_a_borrowed_state_is_not_shown_with_changes_that_it_may_include(
+    html: FakePage,
+) -> None:
+    class NeverDeletes(dict[int, bytes]):
+        def __delitem__(self, _key: int) -> None: ...
+
+    queue = NeverDeletes()
+    async with make_node(queue) as node:
+        await make_member(html, node).propose(Add(5))
+    async with make_node(queue, bootstrap=False) as node:
+        member = make_member(html, node)
+        member.borrowed = Counter(5)
+        member.propose(Add(1))
+        assert member.optimistic_state == Counter(6)
+
+
+@pytest.mark.parametrize("keeps_refused", [False, True])
+async def test_the_user_is_told_of_a_change_that_the_updated_page_cannot_read(
+    html: FakePage, *, keeps_refused: bool
+) -> None:
+    queue: dict[int, bytes] = {}
+    async with make_node(queue, bootstrap=False, state=Dice()) as node:
+        make_member(html, node).do.throw("far")
+    async with make_node(queue, bootstrap=False) as node:
+        member = make_member(html, node, keeps_refused=keeps_refused)
+        member.continue_changes()
+        assert member.changes == ()
+        node.admin.bootstrap()
+        assert await member.propose(Add(2)) == 2
+    assert html.lines == [
+        "A change was not saved, because this page has been updated since: “throw”, “far”."
+    ]
+    assert queue == {}
 
 
 class Dice(msgspec.Struct):

@@ -446,7 +446,8 @@ class Node(Generic[Command, Result]):
     def queued(self) -> tuple[QueuedCommand, ...]:
         """The commands of ``enqueue`` that wait or were refused, in order.
 
-        Also those from before a restart: set their ``done`` to get their results.
+        Also those from before a restart, unless the stored log has applied them: set their
+        ``done`` to get their results.
         """
         self._started()
         return tuple(self._queue.commands.values())

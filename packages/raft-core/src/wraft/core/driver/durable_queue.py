@@ -8,9 +8,11 @@ A command is stored when it is added, and removed when this member has applied i
   it is first proposed. So ``state_machine.sessions`` recognizes a repetition, also after a restart.
   Each incarnation is a new client: after a crash that lost the last records, a number cannot be
   used again for another command.
-- **A restart or a snapshot** can hide the result of a batch. Before it is proposed again, its
-  results are looked up in this member's own sessions. If the session has expired, nobody knows
-  whether it was applied: the caller must decide (``OutcomeUnknown``).
+- **A restart or a snapshot** can hide the result of a batch, so it is looked up in this member's
+  own sessions. A command ends as soon as the state includes it, even without a leader; otherwise a
+  page would show it twice. If the session has expired, nobody knows whether it was applied: the
+  caller must decide (``OutcomeUnknown``).
+- **An update** can remove or change a command. It is then refused, unless it was applied before.
 - **Without a majority** nothing is proposed: a member must first have applied an entry of its
   leader's term. So a command that waited for a year has a new ``proposed_at`` and cannot expire.
 
@@ -53,7 +55,7 @@ from wraft.core.state_machine.sessions import (
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import RequestId
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.messages import APPLIED, EXPIRED, TOO_NEW, Answer, decode_versions
+from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
 
 Done: TypeAlias = Callable[[Any], None]
 """Called once with the result, or with a ``RaftError``. What it raises is logged."""
@@ -75,15 +77,19 @@ class _Record(Struct, frozen=True, array_like=True):
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode: Final = MsgpackDecoder(_Record).decode
+_decode_plain: Final = MsgpackDecoder(Any).decode
+_OBSOLETE: Final = Outcome(FAILED, b"Refused: this version of the program lacks this command")
 
 
 class QueuedCommand:
     """A command in the queue, perhaps from before a restart."""
 
-    __slots__ = ("command", "done", "error", "key", "record")
+    __slots__ = ("command", "done", "error", "is_obsolete", "key", "record")
 
-    def __init__(self, key: int, record: _Record, command: Any) -> None:
+    def __init__(self, key: int, record: _Record, command: Any, *, obsolete: bool = False) -> None:
         self.command = command
+        self.is_obsolete = obsolete
+        """An earlier program added it, and this one cannot decode it: ``command`` is plain data."""
         self.error = None if record.refusal is None else _error(record, record.refusal)
         """Why it was refused; None while it waits. A refused command is never proposed again."""
         self.done: Done | None = None
@@ -91,6 +97,11 @@ class QueuedCommand:
         self.key = key
         self.record = record
         """Both belong to ``DurableQueue``."""
+
+    @property
+    def was_proposed(self) -> bool:
+        """Whether another member may have applied it already."""
+        return self.record.proposed_at is not None
 
 
 class DurableQueue:
@@ -136,13 +147,20 @@ class DurableQueue:
             self._next_key = key + 1
             try:
                 record = _decode(data)
-                command = self._machine.decode_command(record.command)
+                self.commands[key] = self._read(key, record)
             except (UnsupportedVersion, msgspec.DecodeError) as error:
                 # Its place stays taken: a newer program can propose it.
                 _log.warning("a queued command cannot be read by this version: %s", error)
                 continue
-            self.commands[key] = QueuedCommand(key, record, command)
             self.clients.add(record.client)
+
+    def _read(self, key: int, record: _Record) -> QueuedCommand:
+        try:
+            return QueuedCommand(key, record, self._machine.decode_command(record.command))
+        except UnsupportedVersion:
+            if record.state_version > self._machine.supported_version:
+                raise
+            return QueuedCommand(key, record, _decode_plain(record.command), obsolete=True)
 
     # --- commands ------------------------------------------------------------------------------
 
@@ -178,8 +196,8 @@ class DurableQueue:
 
     def take(self, now: float, raft: Raft) -> list[Proposed]:
         """Return the next batch, if none is under way and a majority was there a moment ago."""
-        if self._machine.awaits_release():
-            return []  # The code that has made these commands should apply them.
+        if self._machine.awaits_release() or self._machine.problem is not None:
+            return []  # They wait until this member's code is in force, and can apply the log.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
             self.deadline = now + self._config.retry_interval
             if batch[0].record.proposed_at is None and not self._store_time(batch):
@@ -188,6 +206,9 @@ class DurableQueue:
             known = self._machine.sessions.find_outcomes(commands)
             if len(known) == len(batch):
                 self._end(zip(batch, known.values(), strict=True))
+                continue
+            if batch[0].is_obsolete:
+                self._end([(batch[0], _OBSOLETE)])
                 continue
             self._under_way = dict(zip(commands.sequences, batch, strict=True))
             data = encode_session_commands(commands)
@@ -215,6 +236,8 @@ class DurableQueue:
             space -= len(item.record.command) + COMMAND_OVERHEAD
             if batch and (
                 space < 0
+                or item.is_obsolete
+                or batch[0].is_obsolete
                 or self._version_for(item)
                 or self._version_for(batch[0])
                 or not _is_next(item.record, batch[0].record, len(batch))
@@ -261,12 +284,25 @@ class DurableQueue:
             self._proposed = None
         if self._proposed is None:
             self._under_way = {}
-        self._end(ended)
+        self._end(ended or self._find_applied())
 
     def on_snapshot_installed(self) -> None:
         """A snapshot replaced entries that this member did not apply."""
         self._proposed = None
         self._under_way = {}
+        self._end(self._find_applied())
+
+    def _find_applied(self) -> list[tuple[QueuedCommand, Outcome]]:
+        """Return the pending commands that the state includes, unless a batch is in flight."""
+        found = []
+        for item in self.commands.values() if self._proposed is None else ():
+            if item.error is None:
+                known = self._machine.sessions.find_outcomes(_session_commands([item], ""))
+                outcome = known.get(item.record.sequence)
+                if outcome is None or outcome.status == EXPIRED:
+                    break
+                found.append((item, outcome))
+        return found
 
     def on_superseded(self) -> None:
         """The queue was copied with the journal, so the other copy may have proposed anything.
@@ -292,7 +328,7 @@ class DurableQueue:
         """Remove the applied commands, and mark the refused ones. Then tell their callers."""
         results = []
         for item, outcome in ended:
-            result, refusal = self._judge(item.command, outcome)
+            result, refusal = self._judge(item, outcome)
             if refusal is None:
                 del self.commands[item.key]
                 self._delete(item)
@@ -308,13 +344,15 @@ class DurableQueue:
                 except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
                     _log.exception("a callback of a queued command failed")
 
-    def _judge(self, command: Any, outcome: Outcome) -> tuple[Any, Outcome | None]:
+    def _judge(self, item: QueuedCommand, outcome: Outcome) -> tuple[Any, Outcome | None]:
         """Return the result of a command, and why it counts as refused."""
         if outcome.status != APPLIED:
             error = command_failure(outcome.data)
             return error, None if isinstance(error, OutcomeUnknown) else outcome
+        if item.is_obsolete:
+            return OutcomeUnknown("applied, but by an earlier version of the program"), None
         try:
-            return self._machine.decode_result(outcome, command), None
+            return self._machine.decode_result(outcome, item.command), None
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the result of a queued command cannot be read")
             return OutcomeUnknown(f"applied, but its result cannot be read: {error}"), None

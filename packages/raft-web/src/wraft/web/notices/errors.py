@@ -144,3 +144,14 @@ def failed_write(error: BaseException) -> str:
         if isinstance(error, kind):
             return text.format(error=error_text(error))
     return f"This change failed with an unexpected error: {error_text(error)}."
+
+
+def obsolete_change(command: object, *, is_unknown: bool) -> str:
+    """A sentence about a change that this version cannot read. It quotes what the user entered.
+
+    :param command: as plain data
+    """
+    values = command.values() if isinstance(command, dict) else [command]
+    verb = "may not have been" if is_unknown else "was not"
+    quoted = ", ".join(f"“{value}”" for value in values)
+    return f"A change {verb} saved, because this page has been updated since: {quoted}."

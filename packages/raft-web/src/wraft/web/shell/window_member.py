@@ -6,17 +6,27 @@ import asyncio
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from copy import deepcopy
+from functools import partial
 from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
 
 import msgspec
 
-from wraft.core import CommandFailed, Config, Context, Node, RaftError, Refused, Status
+from wraft.core import (
+    CommandFailed,
+    Config,
+    Context,
+    Node,
+    OutcomeUnknown,
+    RaftError,
+    Refused,
+    Status,
+)
 from wraft.core.state_machine.introspection import apply_function
 from wraft.web.app import Commands, L
 from wraft.web.document import MIN_INTERVAL
-from wraft.web.notices.errors import failed_write
+from wraft.web.notices.errors import failed_write, obsolete_change
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence import MARK, PeopleBar
 
@@ -149,7 +159,9 @@ class WindowMember(BaseRoom):
     @property
     def optimistic_state(self) -> Any:
         """The local replica with the changes that wait."""
-        waiting = [change for change in self._node.queued if change.error is None]
+        waiting = [change for change in self.changes if change.error is None]
+        if self.borrowed is not None:  # It may include those that this device has sent before.
+            waiting = [change for change in waiting if not change.was_proposed]
         self._not_guessed.intersection_update(waiting)
         while guessed := [change for change in waiting if change not in self._not_guessed]:
             state = _copy(self.state)
@@ -178,12 +190,22 @@ class WindowMember(BaseRoom):
     @property
     def changes(self) -> Sequence[QueuedCommand]:
         """This window's changes that wait or were refused."""
-        return self._node.queued
+        return tuple(change for change in self._node.queued if not change.is_obsolete)
 
     def continue_changes(self) -> None:
         """Report the failures of changes from before a reload. Call it once the node runs."""
         for change in self._node.queued:
-            change.done = self._on_end
+            change.done = partial(self._on_earlier_end, change)
+            change.done(None)  # It may have been refused while the node started.
+
+    def _on_earlier_end(self, change: QueuedCommand, _result: object) -> None:
+        """Nobody awaits its result any more, so it does not matter whether that can be read."""
+        if change.error is not None and change.is_obsolete:
+            self._node.discard(change)
+            is_unknown = isinstance(change.error, OutcomeUnknown)
+            self._document.messages.show(obsolete_change(change.command, is_unknown=is_unknown))
+        else:
+            self._on_end(change.error)
 
     def propose(self, command: Any) -> asyncio.Future[Any]:
         """Replicate `command`. The call starts it.
