@@ -4,6 +4,7 @@ from contextlib import AsyncExitStack
 from typing import Any, assert_type
 from unittest.mock import Mock
 
+import anyio
 import pytest
 
 from tests.unit.core.cluster import QUICK, A, B, C
@@ -99,6 +100,26 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
                 port.propose(*batch(sender))
         port.propose(*batch(""))
         assert await eventually(lambda: list(node.state.players)) == ["client:script"]
+
+
+async def test_nobody_can_propose_a_timer_only_command() -> None:
+    data = StateMachine(Table()).own.encode_command(Table.score(), for_timer=True)
+    async with member() as node:
+        await node.propose(Table.sit())
+        with pytest.raises(TypeError, match="score is timer-only and cannot be proposed"):
+            await node.propose(Table.score())
+        with pytest.raises(TypeError, match="score is timer-only"):
+            await node.propose_many([Table.sit(), Table.score()])
+        await node.propose(Table.deal(5))
+        proposals = Proposals.for_member(QUICK, "script", first=1, sender="")
+        proposals.add(data, 0, 1, lambda _: None)
+        proposed, client = proposals.take(0, 0), Mock()
+        node.serve_client("script", client).propose(proposed.request, proposed.data)
+        await eventually(lambda: client.mock_calls)
+        assert "Refused: Only a timer can run score." in str(client.mock_calls)
+        assert node.state.players[A].points == 0
+        await anyio.sleep(6)
+        assert node.state.players[A].points == 1
 
 
 async def test_a_member_whose_clock_is_behind_takes_the_time_from_the_log() -> None:

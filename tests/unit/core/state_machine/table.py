@@ -33,10 +33,8 @@ class Table(Struct):
         if not self.ends or card not in player.hand:
             raise Refused("You cannot play this card now.")
 
-    @command
+    @command(timer_only=True)
     def score(self, context: Context) -> None:
-        if context.sender:
-            raise Refused("Only the timer scores.")
         max(self.players.values(), key=lambda player: player.card or 0).points += 1
         self.ends = None
 

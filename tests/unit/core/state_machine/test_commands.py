@@ -11,9 +11,10 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Player, Table
-from wraft.core import Call, Context, InvalidState, UnsupportedVersion, command
+from wraft.core import Call, Context, InvalidState, Refused, UnsupportedVersion, command
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.testing import Replica
+from wraft.testing import Replica, check_state
 
 
 class Notes(Struct):
@@ -170,3 +171,37 @@ HEAD = "@command\n def go(self, context: Context"
 def test_a_wrong_command_says_what_to_change(body: str, error: str) -> None:
     with pytest.raises(InvalidState, match=error):
         exec(f"class Wrong(Notes):\n {body}\nStateMachine(Wrong())", {**globals()})
+
+
+class Bell(Struct):
+    rings: int = 0
+
+    @command(timer_only=True)
+    def ring(self, context: Context) -> None:
+        self.rings += 1
+
+    @command
+    def ring_twice(self, context: Context) -> None:
+        self.ring(context)
+        context.call_at(context.now + 1, Bell.ring)
+
+
+@pytest.mark.parametrize("sender", ["a member", ""])
+def test_a_timer_only_command_in_the_log_is_refused(sender: str) -> None:
+    machine = StateMachine[Any, Any](bell := Bell())
+    data = machine.own.encode_command(Bell.ring(), for_timer=True)
+    batch = SessionCommands("", 1, 1, (data,), sender=sender)
+    _, _, (outcome,) = machine.apply(encode_session_commands(batch))
+    with pytest.raises(Refused, match="Only a timer can run ring"):
+        machine.decode_result(outcome)
+    assert bell.rings == 0
+
+
+def test_timers_other_commands_and_the_suite_run_a_timer_only_command() -> None:
+    bell = Replica(Bell())
+    with pytest.raises(TypeError, match="ring is timer-only"):
+        bell.propose(Bell.ring())
+    bell.propose(Bell.ring_twice())
+    bell.advance(1)
+    assert bell.state.rings == 2
+    check_state(Bell, Bell.ring())  # It fails if the command has no effect.

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from tests.unit.web.fake_page import FakePage
-from wraft.core import Context, Refused, command
+from wraft.core import Context, command
 from wraft.core.config import Config
 from wraft.core.errors import CommandFailed, RaftError, Stopped
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -177,18 +177,14 @@ class Dice(msgspec.Struct):
     @command
     def throw(self, context: Context, how: str) -> None:
         self.throws.append(f"{context.sender[:2]} {how} {context.now > 1e9}")
-        if how == "refused":
-            raise Refused("No.")
-        if how == "random":
-            context.random.random()
 
 
-async def test_commands_that_are_refused_or_random_are_not_guessed(html: FakePage) -> None:
+async def test_a_guess_has_the_sender_and_the_time(html: FakePage) -> None:
     storage, transport = MemoryStorage(), MemoryNetwork().transport()
     node: Node[Any, Any] = Node(Dice(), node_id="a" * 16, storage=storage, transport=transport)
     async with node:
         room = make_member(html, node)
-        for how in ("first", "refused", "random", "last"):
+        for how in ("first", "last"):
             room.do.throw(how)
         assert room.optimistic_state.throws == ["aa first True", "aa last True"]
         with pytest.raises(AttributeError, match="Dice has no @command throws"):

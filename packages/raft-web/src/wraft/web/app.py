@@ -75,7 +75,8 @@ class Room(Protocol[T_co]):
 
         Without any it is `state` itself. What differs from `state` still waits. Others may be
         faster, so it can turn out differently. `context.now` is an estimate. A command that
-        raises or uses `context.random` is left out, and timers do not run.
+        raises or uses `context.random` is left out, and timers do not run. A command with
+        `optimistic=False` is left out together with all changes after it.
         """
 
     @property

@@ -18,8 +18,6 @@ from __future__ import annotations
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from contextlib import suppress
-from copy import deepcopy
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
@@ -27,9 +25,11 @@ from math import ceil
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 
 from wraft.core import RaftError, Refused
+from wraft.core.state_machine.commands import Guess
 from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
+from wraft.web.optimistic import OptimisticState
 from wraft.web.view import App, InvalidField, call_handler
 
 if TYPE_CHECKING:
@@ -392,6 +392,7 @@ class _Room:
         self._window = window
         self._met: dict[str, _Room] = {name: self}
         self._locals: dict[object, Any] = {}
+        self._optimistic = OptimisticState()
         self._observers: list[Callable[[str, bytes], None]] = []
         self.me = Person(name, name if has_name else "Quiet Otter", "#2a74c8", "", has_name)
         self.do = Commands(type(visit.state), self.propose)
@@ -410,14 +411,9 @@ class _Room:
 
     @property
     def optimistic_state(self) -> Any:
-        waiting = [change.command for change in self.changes if change.error is None]
-        if not waiting:
-            return self.state
-        guess = Replica(deepcopy(self.state), now=self._visit.replica.now, check_seconds=None)
-        for command in waiting:
-            with suppress(Refused):
-                guess.propose(command, sender=self.me.id)
-        return guess.state
+        replica = self._visit.replica
+        context = Guess(self.me.id, replica.now, replica.machine.version)
+        return self._optimistic.of(self.state, self.changes, context)
 
     @property
     def status(self) -> NoReturn:
@@ -428,6 +424,7 @@ class _Room:
         return sorted((room.me for room in self._others()), key=lambda one: one.name.casefold())
 
     def propose(self, command: Any) -> Awaitable[Any]:
+        self._visit.replica.machine.encode_command(command)  # Also offline, a wrong one raises now.
         change = _Change(command)
         self.changes += (change,)
         return _Answer(error=_Waits()) if self.is_offline else self.apply(change)

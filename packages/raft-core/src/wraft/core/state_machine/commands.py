@@ -16,6 +16,7 @@ from typing import (
     ClassVar,
     Concatenate,
     Generic,
+    NoReturn,
     ParamSpec,
     Protocol,
     TypeVar,
@@ -26,7 +27,7 @@ from typing import (
 import msgspec
 
 from wraft.core.context import Context
-from wraft.core.errors import InvalidState
+from wraft.core.errors import InvalidState, Refused
 from wraft.core.wire.decoding import MsgpackDecoder
 
 P = ParamSpec("P")
@@ -48,6 +49,21 @@ class Call(msgspec.Struct, Generic[R_co], frozen=True):
     """Its ``CommandMethod``."""
 
 
+class Guess(Context):
+    """The context of a pending command that is applied to a copy, to show its effect early."""
+
+    __slots__ = ()
+
+    @property
+    def random(self) -> NoReturn:
+        """Any guess would show the wrong numbers for a moment."""
+        raise LookupError("a guess has no random numbers")
+
+
+class NotOptimistic(BaseException):
+    """A ``Guess`` has reached a command with ``optimistic=False``. Its caller must not catch it."""
+
+
 class BoundCommand(Protocol[P, R_co]):
     """A command of a state, or of an object that stands in for one and proposes its commands."""
 
@@ -60,12 +76,21 @@ class BoundCommand(Protocol[P, R_co]):
 class CommandMethod(Generic[P, R]):
     """What ``command`` makes of a method."""
 
-    def __init__(self, function: Callable[..., R], since: int | Mapping[str, int]) -> None:
+    def __init__(
+        self,
+        function: Callable[..., R],
+        *,
+        since: int | Mapping[str, int] = 0,
+        optimistic: bool = True,
+        timer_only: bool = False,
+    ) -> None:
         if not inspect.isfunction(function):
             raise InvalidState(f"@command needs a plain method, not {function!r}")
         update_wrapper(self, function)
         self.function: Callable[..., R] = function
         self.name = function.__name__
+        self.timer_only = timer_only
+        self._optimistic = optimistic
         self._title = function.__qualname__.rpartition("<locals>.")[2]
         self._owner: type | None = None
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
@@ -111,15 +136,22 @@ class CommandMethod(Generic[P, R]):
         )
 
     def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
-        if not isinstance(args[0] if args else kwargs.get(self._context), Context):
+        context = args[0] if args else kwargs.get(self._context)
+        if not isinstance(context, Context):
             raise TypeError(
                 f"{self.name} of a state needs a context: pass it on from another command. "
                 f"To propose it or to set a timer, take it from the class: {self._title}"
             )
+        if not self._optimistic and isinstance(context, Guess):
+            raise NotOptimistic
         return self.function(state, *args, **kwargs)
 
     def apply(self, state: object, call: Call[R], context: Context) -> R:
         """Call the method with the arguments in ``call``."""
+        if self.timer_only and context.sender:
+            raise Refused(f"Only a timer can run {self.name}.")
+        if not self._optimistic and isinstance(context, Guess):
+            raise NotOptimistic
         return self.function(state, context, **msgspec.structs.asdict(call))
 
     @cached_property
@@ -232,8 +264,10 @@ if TYPE_CHECKING:
 @overload
 def command(method: Callable[Concatenate[Any, Context, P], R], /) -> CommandMethod[P, R]: ...
 @overload
-def command(*, since: int | Mapping[str, int]) -> _Decorator: ...
-def command(method: Any = None, /, *, since: int | Mapping[str, int] = 0) -> Any:
+def command(
+    *, since: int | Mapping[str, int] = 0, optimistic: bool = True, timer_only: bool = False
+) -> _Decorator: ...
+def command(method: Any = None, /, **options: Any) -> Any:
     """Make a method of a State one of its commands. Such a State has no ``apply``.
 
     For example::
@@ -250,12 +284,15 @@ def command(method: Any = None, /, *, since: int | Mapping[str, int] = 0) -> Any
 
     :param since: the ``state_version`` from which on this command exists. Or that of each parameter
         that was added later: ``since={"note": 2}``
+    :param optimistic: False: a page shows its effect only once it is committed. That also holds for
+        a command that calls it, and for the changes that are pending behind it
+    :param timer_only: it runs only by ``Context.call_at``, or when another command calls it
     :raises InvalidState: the method cannot be a command. Mistakes in its annotations show when a
         member is made
     """
     if method is None:
-        return partial(CommandMethod, since=since)
-    return CommandMethod(method, since)
+        return partial(CommandMethod, **options)
+    return CommandMethod(method, **options)
 
 
 def _is_same(value: object, default: object) -> bool:

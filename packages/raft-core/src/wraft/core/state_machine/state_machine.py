@@ -110,6 +110,8 @@ class Program:
             ) from error
         self.serializer = serializer_of(state, release.number if release else None)
         self.apply = apply_function(state)
+        methods = commands_of(type(state)).values()
+        self._timer_only = {method.call_type for method in methods if method.timer_only}
         self.rollback: Rollback | None = None
         """Only for a State that takes a context: others shall not pay for it."""
         if takes_context(state):
@@ -121,11 +123,16 @@ class Program:
         if self.rollback is not None:
             self.rollback.reset(data)
 
-    def encode_command(self, command: object) -> bytes:
+    def encode_command(self, command: object, *, for_timer: bool = False) -> bytes:
         """Encode a command, and check that every member can decode it.
 
-        :raises TypeError: ``apply`` does not take this command
+        :raises TypeError: ``apply`` does not take this command, or only from a timer
         """
+        if self._timer_only and type(command) in self._timer_only and not for_timer:
+            raise TypeError(
+                f"{type(command).__name__} is timer-only and cannot be proposed: schedule it with "
+                "context.call_at, or call it from another command"
+            )
         try:
             data = _encode(command)
             if self.commands.decode(data) != command:  # A subclass may have more fields.
@@ -555,8 +562,8 @@ class StateMachine(Generic[Command, Result]):
                 f"set it only if context.version >= {needed}"
             )
         # Encoded anew: one member may have 1 where another, after a snapshot, has 1.0.
-        program = self.program
-        return Timer(when, _encode(program.commands.decode(program.encode_command(command))))
+        data = self.program.encode_command(command, for_timer=True)
+        return Timer(when, _encode(self.program.commands.decode(data)))
 
     def _run_timers(self, *, skipped: bool = False) -> list[tuple[Command, Result]]:
         """Apply the commands of the timers that are due, or drop them. Returns what was applied."""

@@ -51,13 +51,14 @@ class StateConformance:
         """
         raise NotImplementedError("define some commands: def commands(self) -> Sequence[Command]")
 
-    def sender(self, number: int) -> str:  # noqa: ARG002 - for subclasses
+    def sender(self, number: int) -> str:
         """Return ``Context.sender`` for the command at this place in ``commands``, from 0 on.
 
         The commands are a second apart. Timers run only in the test for mistakes: for the others,
         list their commands, with the sender "".
         """
-        return "me"
+        command = self.commands()[number]
+        return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
 
     def encode(self, state: State[Any, Any]) -> bytes:
         """Return the content of a state. Override this if msgspec cannot encode it."""
@@ -209,7 +210,7 @@ class StateConformance:
         commands = self.commands()
         assert commands, "commands() returned none"
         try:
-            log = [machine.encode_command(command) for command in commands]
+            log = [machine.own.encode_command(command, for_timer=True) for command in commands]
         except TypeError as error:
             raise AssertionError(str(error)) from error
         return [msgspec.msgpack.decode(data, type=command_type) for data in log]
@@ -235,7 +236,7 @@ def check_state(make: Callable[[], Any], *commands: Any) -> None:
     """Run all tests of ``StateConformance``: ``check_state(Items, Items.add("milk"))``.
 
     :param make: the class of the State, or a function that returns a new one
-    :param commands: see ``StateConformance.commands``. Their sender is "me"
+    :param commands: see ``StateConformance.commands``. Their sender is "me", or a timer
     :raises AssertionError: a test has failed
     """
 

@@ -4,29 +4,17 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
-from copy import deepcopy
 from functools import partial
 from itertools import islice
 from math import ceil
-from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
-import msgspec
-
-from wraft.core import (
-    CommandFailed,
-    Config,
-    Context,
-    Node,
-    OutcomeUnknown,
-    RaftError,
-    Refused,
-    Status,
-)
-from wraft.core.state_machine.introspection import apply_function
+from wraft.core import CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
+from wraft.core.state_machine.commands import Guess
 from wraft.web.app import Commands, L
 from wraft.web.document import MIN_INTERVAL
 from wraft.web.notices.errors import failed_write, obsolete_change
+from wraft.web.optimistic import OptimisticState
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence import MARK, PeopleBar
 
@@ -43,25 +31,6 @@ SLOW_AFTER: Final = 0.5
 _TICK_MARGIN: Final = 0.005
 """Seconds that a countdown is drawn late. Browsers round their clocks, and a draw that comes too
 early shows the old number."""
-
-
-def _copy(state: Any) -> Any:
-    """Copy a state. msgspec does that many times as fast as `deepcopy`, see `make bench-list`."""
-    if not hasattr(state, "snapshot"):
-        with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
-            data = msgspec.msgpack.encode(state)
-            return msgspec.msgpack.decode(data, type=type(state))  # noqa: TID251  (our own data)
-    return deepcopy(state)
-
-
-class _Guess(Context):
-    """The context of a command that waits."""
-
-    __slots__ = ()
-
-    @property
-    def random(self) -> NoReturn:
-        raise LookupError("Any guess would show the wrong numbers for a moment")
 
 
 class BaseRoom:
@@ -137,7 +106,7 @@ class WindowMember(BaseRoom):
         super().__init__(document, store.key, route, node.now)
         self._node = node
         self._keeps_refused = keeps_refused
-        self._not_guessed: set[QueuedCommand] = set()
+        self._optimistic = OptimisticState()
         self._refusal: str | None = None
         """The message about the last refused change, or ""; None before the first change."""
         self.do: Any = Commands(type(node.state), self.propose)
@@ -159,23 +128,13 @@ class WindowMember(BaseRoom):
     @property
     def optimistic_state(self) -> Any:
         """The local replica with the changes that wait."""
-        waiting = [change for change in self.changes if change.error is None]
+        changes = self.changes
         if self.borrowed is not None:  # It may include those that this device has sent before.
-            waiting = [change for change in waiting if not change.was_proposed]
-        self._not_guessed.intersection_update(waiting)
-        while guessed := [change for change in waiting if change not in self._not_guessed]:
-            state = _copy(self.state)
-            apply = apply_function(state)
-            context = _Guess(self._node.node_id, self._node.now(), self.status.state_version)
-            for change in guessed:
-                try:
-                    apply(deepcopy(change.command), context)  # The state may keep its arguments.
-                except Exception:  # noqa: BLE001  (the app's code; the real call reports it)
-                    self._not_guessed.add(change)  # It may have changed the copy: start again.
-                    break
-            else:
-                return state
-        return self.state
+            changes = [change for change in changes if not change.was_proposed]
+        if not changes:
+            return self.state
+        context = Guess(self._node.node_id, self._node.now(), self.status.state_version)
+        return self._optimistic.of(self.state, changes, context)
 
     @property
     def status(self) -> Status:

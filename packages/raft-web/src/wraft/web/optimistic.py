@@ -1,0 +1,57 @@
+"""`Room.optimistic_state`: a copy of the state with a window's pending changes applied."""
+
+from collections.abc import Iterable
+from contextlib import suppress
+from copy import deepcopy
+from itertools import takewhile
+from types import GenericAlias
+from typing import Any
+
+import msgspec
+
+from wraft.core.state_machine.commands import Guess, NotOptimistic
+from wraft.core.state_machine.introspection import apply_function, types_of_apply
+from wraft.web.app import Change
+
+
+class OptimisticState:
+    """Remembers which changes cannot be shown, because finding one costs a copy of the state."""
+
+    def __init__(self) -> None:
+        self._failed: set[Change] = set()
+        self._not_optimistic: set[Change] = set()
+
+    def of(self, state: Any, changes: Iterable[Change], context: Guess) -> Any:
+        """Return a copy with these changes, or `state` itself if none can be shown."""
+        pending = [change for change in changes if change.error is None]
+        self._failed.intersection_update(pending)
+        self._not_optimistic.intersection_update(pending)
+        while shown := self._shown(pending):
+            copy = deepcopy(state) if hasattr(state, "snapshot") else _copy(state, type(state))
+            apply = apply_function(copy)
+            # As from the log: the state may keep an argument, and a float may be given as an int.
+            kind = GenericAlias(list, types_of_apply(state)[0])
+            commands = _copy([change.command for change in shown], kind)
+            for change, command in zip(shown, commands, strict=True):
+                try:
+                    apply(command, context)
+                except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
+                    is_hidden = isinstance(error, NotOptimistic)
+                    (self._not_optimistic if is_hidden else self._failed).add(change)
+                    break  # It may have changed the copy: start again.
+            else:
+                return copy
+        return state
+
+    def _shown(self, pending: list[Change]) -> list[Change]:
+        # What follows a hidden outcome may depend on it, so any guess could be wrong.
+        before = takewhile(lambda change: change not in self._not_optimistic, pending)
+        return [change for change in before if change not in self._failed]
+
+
+def _copy(value: Any, kind: Any) -> Any:
+    """Msgspec copies many times as fast as `deepcopy`, see `make bench-list`."""
+    with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
+        data = msgspec.msgpack.encode(value)
+        return msgspec.msgpack.decode(data, type=kind)  # noqa: TID251  (our own data)
+    return deepcopy(value)
