@@ -10,7 +10,7 @@ import pytest
 
 from tests.waiting import eventually
 from wraft.cli import main
-from wraft.core import Config, NoLeader
+from wraft.core import Config, NoLeader, Stopped
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.types import generation_of
@@ -42,6 +42,7 @@ async def run_three_members(directory: Path) -> int:
         await eventually(lambda: a.node.status().settled)
         await a.node.propose(Put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
+        c.node.halt(Stopped("without a snapshot, which would contain the command"))
         return c.node.status().applied_index
 
 

@@ -5,9 +5,10 @@ import shutil
 import socket
 from contextlib import AsyncExitStack
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 import pytest
+from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core import Config, InvalidConfig, InvalidState, Node
@@ -72,6 +73,52 @@ async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) ->
     async with make_member(data_directory=str(tmp_path)) as again:
         assert again.node_id == first.node_id
         assert await again.node.read(lambda state: state.items) == {"k": "v"}
+
+
+class Sum(Struct):
+    total: int = 0
+
+    def apply(self, number: int) -> None:
+        self.total += number
+
+
+class Doubled(Sum):
+    app_name: ClassVar[str] = "Sum"
+
+    def apply(self, number: int) -> None:
+        self.total += 2 * number
+
+
+@pytest.mark.real_clock
+async def test_a_restart_after_a_clean_shutdown_replays_nothing(tmp_path: Path) -> None:
+    for state, total in ((Sum(), 1), (Doubled(), 3), (Sum(), 4)):
+        transport = MemoryNetwork().transport()
+        async with Member(state, KEY, transport=transport, data_directory=tmp_path) as member:
+            if not member.node.status().voters:
+                await member.init(alone=True)
+            await member.node.propose(1)
+            assert state.total == total
+
+
+async def test_a_program_whose_version_is_not_in_use_can_be_rolled_back() -> None:
+    class Renamed(Struct):
+        app_name: ClassVar[str] = "Sum"
+        state_version: ClassVar[int] = 1
+        amount: int = 0
+
+        def apply(self, number: int) -> None:
+            self.amount += number
+
+    network, storage = MemoryNetwork(), MemoryStorage()
+    async with Member(Sum(), KEY, transport=network.transport(), config=FAST) as old:
+        await old.init(alone=True)
+        for state in (Renamed(), Sum()):
+            async with Member(
+                state, KEY, transport=network.transport(), storage=storage, node_id="b", config=FAST
+            ) as member:
+                await member.node.propose(1)
+                await member.node.read(lambda _: None)
+        assert state == Sum(2)
 
 
 @pytest.mark.real_clock

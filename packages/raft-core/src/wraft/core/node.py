@@ -92,6 +92,8 @@ class Node(Generic[Command, Result]):
     :param keep_corrupt: stores this member's state before it takes the cluster's, because the two
         differ (``docs/explanation/corruption.md``). While it raises, the member keeps its state and
         serves no reads. Without it that state is dropped
+    :param snapshot_on_exit: store a snapshot at the end of the block, so that the next start does
+        not replay the log, perhaps with other code
     :param checks: finds mistakes in ``state``. It is slow: for tests only
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
@@ -113,6 +115,7 @@ class Node(Generic[Command, Result]):
         wall_clock: Callable[[], float] = time.time,
         applying: memoryview | None = None,
         keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
+        snapshot_on_exit: bool = False,
         checks: "StateChecks | None" = None,
     ) -> None:
         check_node_id(node_id)
@@ -144,6 +147,7 @@ class Node(Generic[Command, Result]):
         self._has_queue_storage = queue is not None
         """False after the end of the block: the next node may use the storage."""
         self._keep_corrupt = keep_corrupt
+        self._snapshot_on_exit = snapshot_on_exit
         self._rng = rng or Random()
         self._clock = clock
         self._wall_clock = wall_clock
@@ -709,6 +713,10 @@ class Node(Generic[Command, Result]):
             _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
         finally:
             self.admin.step_down()
+            # The previous program must still be able to start while the cluster uses its version.
+            is_ahead = self._machine.version < self._machine.supported_version
+            if self._snapshot_on_exit and not is_ahead and driver.corruption.refusal is None:
+                driver.request_snapshot()
 
     async def _halt_and_disconnect(self, driver: Driver) -> None:
         self._has_queue_storage = False

@@ -201,6 +201,7 @@ class Member(Generic[Command, Result]):
                 if directory is not None:
                     directory.keep_corrupt(self._state, corrupt)
 
+            is_stored = storage is not None
             storage = MemoryStorage() if storage is None else storage
             if self._metrics is not None:
                 storage = self._metrics.measure(storage, identity.node_id)
@@ -213,6 +214,7 @@ class Member(Generic[Command, Result]):
                 config=self._config,
                 applying=applying,
                 keep_corrupt=keep_corrupt,
+                snapshot_on_exit=is_stored,
                 checks=self._checks,
                 wall_clock=self._wall_clock,
             )
@@ -237,7 +239,7 @@ class Member(Generic[Command, Result]):
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        """Stop. A leader first transfers its leadership, for at most one election timeout."""
+        """Transfer the leadership, for at most one election timeout, take a snapshot, and stop."""
         await self._exit.__aexit__(kind, error, trace)
 
     async def init(
