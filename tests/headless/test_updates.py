@@ -52,9 +52,8 @@ class Client(threading.Thread):
 @pytest.fixture
 def programs(tmp_path: Path) -> list[Path]:
     """Directories with the two programs of the tutorial."""
-    sources = re.findall(r"^```python\n(.*?)^```", TUTORIAL.read_text(), re.MULTILINE | re.DOTALL)[
-        :2
-    ]
+    steps = TUTORIAL.read_text().partition("\n## Update processes\n")[2]
+    sources = re.findall(r"^```python\n(.*?)^```", steps, re.MULTILINE | re.DOTALL)[:2]
     directories = [tmp_path / f"version-{number}" for number, _ in enumerate(sources, 1)]
     for directory, source in zip(directories, sources, strict=True):
         directory.mkdir()

@@ -22,8 +22,8 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.site import Site
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
-from wraft.web.stored_examples import FILE, with_examples
-from wraft.web.template.state import Items
+from wraft.web.builder.inspection import release_app
+from wraft.web.builder.project import read_app
 
 pytestmark = pytest.mark.nightly
 
@@ -62,6 +62,7 @@ def app() -> Iterator[App]:
     shutil.rmtree(folder, ignore_errors=True)
     parent.mkdir(parents=True, exist_ok=True)
     subprocess.run([PROGRAM, "web", "new", folder.name], cwd=parent, check=True)
+    release_app(read_app(folder), print)  # Edits must work although the first code is a release.
     command = [str(PROGRAM), "web", "dev", "--no-open", "--port", "0"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         app = App(folder)
@@ -78,6 +79,7 @@ def app() -> Iterator[App]:
             process.send_signal(signal.SIGINT)
             process.stdout.read()
     assert process.returncode == 0
+    assert not (app.source / "_releases/r2").exists()
     shutil.rmtree(parent)
 
 
@@ -163,7 +165,7 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
                 file = saved[1].replace(name, "groceries")
                 (app.folder / file).write_text(block.code.replace(f"{name}.", "groceries."))
 
-    shopping, cards = (ROOT / "docs/tutorials/web_page.md").read_text().split("## 7.")
+    shopping, _, cards = re.split(r"## [78]\.", (ROOT / "docs/tutorials/web_page.md").read_text())
     page = context.new_page()
     page.goto(app.url)
     first, last = window(page, 0), window(page, 2)
@@ -192,7 +194,6 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
 
 
 def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: App) -> None:
-    (app.folder / FILE).write_text(with_examples("[]", Items()))
     app.edit("state.py", "Item(text.strip())", 'Item(" ".join(set(text.split())))')
     page = context.new_page()
     page.goto(app.url_alone)
@@ -208,7 +209,3 @@ def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: A
     mistake = 'state.items and setattr(state, "last", 7) or '
     app.edit("page.py", 'h1("Groceries"', f'h1({mistake}"Groceries"')
     expect(problem(page, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
-
-    app.edit("page.py", mistake, "")
-    app.edit("state.py", "    last: int = 0", '    last: int = 0\n    title: str = ""')
-    expect(problem(page, "the field `title` of Items is not stored")).to_be_visible()

@@ -134,7 +134,10 @@ class StateDecoder:
 
         :param only_new: the data lacks only fields that have defaults
         """
-        new_version = f"give {self._name} `state_version: ClassVar[int] = {written_by + 1}`"
+        new_version = (
+            "make a new version (for a page, `wraft web build` does; otherwise give "
+            f"{self._name} `state_version: ClassVar[int] = {written_by + 1}`)"
+        )
         migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"
         if written_by > self._version:
             advice = f"Version {written_by} of the state wrote it: update this program"

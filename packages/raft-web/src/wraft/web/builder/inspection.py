@@ -1,94 +1,54 @@
-"""What the builder learns by importing an app: whether its State fits, and its empty view.
+"""The steps of a build that import the app: making its release, and drawing its empty view.
 
 The app's code runs in another process: `python -m wraft.web.builder.inspection`.
 """
 
 from __future__ import annotations
 
+import io
 import pkgutil
 import subprocess
 import sys
-import tempfile
+from functools import partial
 from html import escape
 from pathlib import Path
 from typing import Final
 
-import msgspec
-
-from wraft.core import InvalidState
-from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.builder import BuildError, Say
 from wraft.web.builder.project import App, read_app
+from wraft.web.builder.releases import make_release
 from wraft.web.html import Element, Node
-from wraft.web.stored_examples import FILE, find_misfit, with_examples
 
 _VOID: Final = frozenset({"area", "br", "col", "hr", "img", "input", "source", "track", "wbr"})
 
 
-class Findings(msgspec.Struct, frozen=True):
-    """A text is empty if it was not asked for, or if this Python cannot run that code."""
+def release_app(app: App, say: Say) -> None:
+    """Make a release if the app's State has changed.
 
-    examples: str = ""
-    """The new text of the app's file of examples (`wraft.web.stored_examples`)."""
-    misfit: str = ""
-    """Why the State cannot read what an earlier build has stored."""
-    view: str = ""
-    """The HTML of the view of an empty state. `static/last_view.js` shows it until Python runs."""
-
-
-def inspect_app(app: App, say: Say, *, compare: bool, draw: bool) -> Findings:
-    """Import the app, unless nothing is asked for. Say what this Python cannot do with it.
-
-    :param compare: compare its State with what earlier builds have stored
-    :param draw: draw its empty view
-    :raises BuildError: the State cannot read what an earlier build has stored
+    :raises BuildError: it is refused, or the app cannot be imported
     """
-    if not (compare or draw):
-        return Findings()
-    with tempfile.TemporaryDirectory() as folder:
-        result = Path(folder, "result")  # The app may print.
-        result.write_bytes(b"{}")
-        steps = ["compare"] * compare + ["draw"] * draw
-        command = [sys.executable, "-B", "-m", __name__, str(app.folder), str(result), *steps]
-        process = subprocess.run(command, capture_output=True, check=False)  # noqa: S603 - this Python
-        found = JsonDecoder(Findings).decode(result.read_bytes())
-    reason = process.stderr.decode(errors="replace").strip().rpartition("\n")[2]
-    if found.misfit:
-        raise BuildError(f"{app.name}: {found.misfit}")
-    if compare and not found.examples:
-        say(
-            f"warning: the State of {app.name} was not compared with earlier builds, because this "
-            f"Python cannot import it ({reason}). Install what is missing here, or name a module "
-            'that needs no browser in [project.entry-points."wraft.states"]'
-        )
-    if draw and process.returncode:
+    process = _run("release", app)
+    for line in process.stdout.splitlines():
+        say(line)
+    if process.returncode:
+        raise BuildError(f"{app.name} cannot be released. {process.stderr.strip()}")
+
+
+def empty_view(app: App, say: Say) -> str:
+    """Return the HTML of an empty state, which `static/last_view.js` shows until Python runs."""
+    process = _run("draw", app)
+    if process.returncode:
+        reason = process.stderr.strip().rpartition("\n")[2]
         say(f"{app.name} shows only a progress bar until Python runs: no view was drawn ({reason})")
-    return found
+    return process.stdout
 
 
-def record_examples(app: App, found: Findings, say: Say) -> None:
-    """Write the examples, after the site was built."""
-    path = app.folder / FILE
-    if found.examples not in {"", path.is_file() and path.read_text(encoding="utf-8")}:
-        path.write_text(found.examples, encoding="utf-8", newline="\n")
-        say(f"{path} now has examples of what this build stores: commit it")
+def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-B", "-Xutf8", "-m", __name__, step, str(app.folder)]
+    return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)  # noqa: S603 - this Python
 
 
 # --- the other process --------------------------------------------------------------------------
-
-
-def _compare(app: App) -> Findings:
-    if app.state_reference:
-        state = pkgutil.resolve_name(app.state_reference)()
-    else:
-        state = pkgutil.resolve_name(app.entry)().make_state()
-    path = app.folder / FILE
-    text = path.read_text(encoding="utf-8") if path.is_file() else "[]"
-    try:
-        misfit = find_misfit(text, state)
-    except InvalidState as error:
-        misfit = str(error)
-    return Findings(misfit=misfit) if misfit else Findings(examples=with_examples(text, state))
 
 
 def _draw(app: App) -> str:
@@ -115,14 +75,17 @@ def _to_html(node: Node) -> str:
     return f"<{start}>" if node.tag in _VOID else f"<{start}>{_to_html(node.children)}</{node.tag}>"
 
 
-def _main(folder: str, result: str, *steps: str) -> None:
+def _main(step: str, folder: str) -> None:
     app = read_app(Path(folder))
     sys.path.insert(0, str(app.folder / "src"))
-    found = _compare(app) if "compare" in steps else Findings()
-    Path(result).write_bytes(msgspec.json.encode(found))  # now: the view may need a browser
-    if "draw" in steps:
-        found = msgspec.structs.replace(found, view=_draw(app))
-        Path(result).write_bytes(msgspec.json.encode(found))
+    output, sys.stdout = sys.stdout, io.StringIO()  # The app may print.
+    try:
+        if step == "draw":
+            output.write(_draw(app))
+        else:
+            make_release(app, partial(print, file=output))
+    except BuildError as error:
+        sys.exit(str(error))
 
 
 if __name__ == "__main__":

@@ -41,8 +41,6 @@ class App(msgspec.Struct, frozen=True):
     """Other origins from which the page may load scripts, styles, fonts and pictures."""
     state: str = ""
     """Its name in the entry point group `wraft.states`, if the package has one."""
-    state_reference: str = ""
-    """The value of that entry point, "module:Class"."""
 
 
 class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -109,7 +107,6 @@ def read_app(folder: Path) -> App:
         noun=table.noun,
         trusted_origins=table.trusted_origins,
         state=next(iter(states), ""),
-        state_reference=next(iter(states.values()), ""),
     )
 
 

@@ -28,7 +28,7 @@ from wraft.web.builder.archives import (
     snapshot_name,
     unpackable,
 )
-from wraft.web.builder.inspection import inspect_app, record_examples
+from wraft.web.builder.inspection import empty_view, release_app
 from wraft.web.builder.pages import (
     PARTS,
     app_manifest,
@@ -76,7 +76,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     keepers: tuple[str, ...] = ()
     always_keep: bool = False
     is_release: bool = False
-    """People may store data with it, so it must read what earlier releases have stored."""
+    """People may store data with it, so a changed State becomes a new release."""
     is_local: bool = False
     """For a fast network: the site has the snapshot that browsers would make, no brotli, and
     no empty views."""
@@ -105,10 +105,9 @@ def build(options: Options, say: Say) -> list[str]:
     names = [app.name for app in apps]
     if len(set(names)) != len(names):
         raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
-    found = {
-        app.name: inspect_app(app, say, compare=options.is_release, draw=not options.is_local)
-        for app in apps
-    }
+    for app in apps if options.is_release else ():
+        release_app(app, say)
+    views = {app.name: "" if options.is_local else empty_view(app, say) for app in apps}
     cache = default_cache(root).resolve()
     with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
@@ -116,6 +115,8 @@ def build(options: Options, say: Say) -> list[str]:
         house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
         wheels = house.collect({app.folder / LOCK: [app.distribution, "wraft-web"] for app in apps})
         say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
+        for app in apps if options.is_release else ():
+            house.check_releases(app.distribution, app.folder / "src", wheels)
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
         programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
         python = write_python(out, pyodide, shell, programs, _PRELOADED, is_local=options.is_local)
@@ -126,7 +127,6 @@ def build(options: Options, say: Say) -> list[str]:
             out.write(mqtt, script)
         preact = npm_package("preact", root, cache, say)
         static = _write_static(out, preact)
-        views = {name: one.view for name, one in found.items()}
         visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
@@ -134,8 +134,6 @@ def build(options: Options, say: Say) -> list[str]:
         out.write("licences.txt", _licences(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
-    for app in apps:
-        record_examples(app, found[app.name], say)
     seconds = time.monotonic() - start
     changed = f"{out.changed} files changed" if out.changed else "nothing changed"
     say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")

@@ -27,6 +27,7 @@ from urllib.request import url2pathname
 from packaging.utils import canonicalize_name, parse_wheel_filename
 from uv import find_uv_bin
 
+from wraft.core.state_machine.releases import FOLDER
 from wraft.web.builder import BuildError
 from wraft.web.builder.project import files_of
 from wraft.web.builder.pyodide import Pyodide
@@ -87,6 +88,28 @@ class Wheelhouse:
             self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
             for name in sorted(chosen)
         ]
+
+    def check_releases(self, name: str, source: Path, among: Sequence[Path]) -> None:
+        """Check that the page gets an app's releases, and the packages that they import.
+
+        :param source: the app's folder `src`
+        :raises BuildError: it does not
+        """
+        own, modules = zipfile.Path(self._local_wheel(name)), set(sys.stdlib_module_names)
+        for wheel in self.select([name, "wraft-web"], among):
+            modules |= {one.name.partition(".")[0] for one in zipfile.Path(wheel).iterdir()}
+        for path in source.glob(f"*/{FOLDER}/**/*.py"):
+            packed, text = own / path.relative_to(source).as_posix(), path.read_text("utf-8")
+            if not packed.exists() or packed.read_text(encoding="utf-8") != text:
+                if self._local[name].is_dir():  # The cache does not notice a changed .gitignore.
+                    shutil.rmtree(self._local_wheel(name).parent)
+                raise BuildError(
+                    f"The wheel of {name} lacks {path}. Make sure that neither .gitignore nor "
+                    "pyproject.toml excludes it, and that --wheels has no older wheel of the app"
+                )
+            for module in re.findall(r"^(?:from|import) (\w+)", text, re.MULTILINE):
+                if module not in modules:
+                    raise BuildError(f"{path} imports {module}: keep it in the app's dependencies")
 
     # --- the lock file --------------------------------------------------------------------------
 

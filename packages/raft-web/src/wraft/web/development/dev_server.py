@@ -30,7 +30,6 @@ from wraft.web.builder.project import App, default_cache, files_of, find_root, r
 from wraft.web.builder.serve import SiteHandler, SiteServer
 from wraft.web.builder.site import Options, build
 from wraft.web.development.local_cluster import HOST, LocalCluster, serve_cluster
-from wraft.web.stored_examples import FILE as STORED
 
 SCAN_INTERVAL: Final = 0.15  # seconds
 _SITE: Final = "wraft-web.localhost"
@@ -111,11 +110,11 @@ class DevSite:
 
     def _scan(self) -> dict[Path, tuple[int, int]]:
         found = {}
-        for path in (*files_of(self._path), self._path / STORED):
+        for path in files_of(self._path):
             try:
                 status = path.stat()
             except FileNotFoundError:
-                continue  # an editor has just replaced it, or there was no build yet
+                continue  # an editor has just replaced it
             found[path] = (status.st_mtime_ns, status.st_size)
         return found
 
@@ -170,7 +169,6 @@ class DevSite:
             if not (name.startswith(PACKAGES) and name.split("/")[1] in tops)
         }
         own[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
-        own[STORED] = sources.get(self._path / STORED, b"[]")
         return join_files(others | {PACKAGES + name: content for name, content in own.items()})
 
     def _write_pages(self, page: str) -> None:

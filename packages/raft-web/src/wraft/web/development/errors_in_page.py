@@ -12,7 +12,6 @@ import importlib
 import logging
 import traceback
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, Final
 
 from js import CustomEvent, Object, window
@@ -20,8 +19,8 @@ from pyodide.ffi import to_js
 
 from wraft.core import UnsupportedVersion, WrongApp
 from wraft.core.mistakes import StateChecks
+from wraft.core.state_machine.releases import releases_of
 from wraft.web.app import FullRoom
-from wraft.web.stored_examples import FILE, find_misfit
 
 _CHECK_INTERVAL: Final = 0.5
 """Seconds after which it shows that a view or a handler has changed the state."""
@@ -80,9 +79,7 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
         asyncio.get_running_loop().call_later(_CHECK_INTERVAL, check_unchanged)
         checks.check_unchanged()
 
-    examples = Path(__file__).with_name(FILE).read_text(encoding="utf-8")
-    if misfit := find_misfit(examples, page.make_state()):
-        _report("build", misfit)
+    releases_of(type(page.make_state())).is_draft = True
     checks = StateChecks(lambda mistake: _report("mistake", str(mistake)), on_failed=on_failed)
     page.checks, page.mount = checks, mount_watched
     check_unchanged()

@@ -89,11 +89,7 @@
     show("The windows would not have the same state", element("p", local));
   }
 
-  function showBuild(text) {
-    show("wraft web build will refuse this State", ...text.split("\n").map((line) => element("p", line)));
-  }
-
-  const SHOW = { build: showBuild, data: showData, error: showTrace, mistake: showMistake };
+  const SHOW = { data: showData, error: showTrace, mistake: showMistake };
   addEventListener("raft-web-error", ({ detail }) => SHOW[detail.kind](detail.text));
   // Errors of Python functions that JavaScript has called, such as those given to `listen`.
   const onError = (error) => error?.name === "PythonError" && showTrace(error.message);

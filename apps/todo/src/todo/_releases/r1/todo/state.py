@@ -1,0 +1,88 @@
+# Written by `wraft web build`. Commit this file and do not edit it: stored data depends on it.
+# ruff: noqa
+# ruff: noqa: PGH004
+# fmt: off
+# isort: skip_file
+# mypy: ignore-errors
+from msgspec import Struct
+from wraft.core import Context, Refused, command
+MAX_ID_LENGTH = 32
+MAX_NAME_LENGTH = 50
+MAX_TITLE_LENGTH = 500
+DELETED = 'Not saved: somebody else has deleted this.'
+CHANGED = 'Not saved: somebody else has changed this'
+_BLANKS = '\t\n\x0b\x0c\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000\ufeff'
+
+class Todo(Struct, frozen=True):
+    title: str
+    completed: bool = False
+
+class TodoState(Struct):
+    todos: dict[str, Todo] = {}
+    name: str = ''
+
+    @command
+    def add(self, context: Context, id: str, title: str) -> None:
+        if not 0 < len(id) <= MAX_ID_LENGTH:
+            raise Refused(f'An id has 1 to {MAX_ID_LENGTH} characters.')
+        self.todos.setdefault(id, Todo(_checked(title)))
+
+    @command
+    def retitle(self, context: Context, id: str, title: str, old: str | None=None) -> None:
+        title, todo = (_checked(title), self.todos.get(id))
+        if todo is None:
+            raise Refused(DELETED)
+        if old is not None and todo.title not in {old, title}:
+            raise Refused(CHANGED)
+        self.todos[id] = Todo(title, todo.completed)
+
+    @command
+    def set_completed(self, context: Context, id: str, completed: bool) -> None:
+        if id in self.todos:
+            self.todos[id] = Todo(self.todos[id].title, completed)
+
+    @command
+    def set_all_completed(self, context: Context, completed: bool) -> None:
+        self.todos = {id: Todo(todo.title, completed) for id, todo in self.todos.items()}
+
+    @command
+    def remove(self, context: Context, id: str) -> None:
+        self.todos.pop(id, None)
+
+    @command
+    def clear_completed(self, context: Context) -> None:
+        self.todos = {id: todo for id, todo in self.todos.items() if not todo.completed}
+
+    @command
+    def move(self, context: Context, id: str, before: str | None) -> None:
+        if id in self.todos and id != before:
+            order = [other for other in self.todos if other != id]
+            order.insert(order.index(before) if before in self.todos else len(order), id)
+            self.todos = {other: self.todos[other] for other in order}
+
+    @command
+    def restore(self, context: Context, id: str, todo: Todo, before: str | None) -> None:
+        if id not in self.todos:
+            self.add(context, id, todo.title)
+            self.set_completed(context, id, todo.completed)
+            self.move(context, id, before)
+
+    @command
+    def rename(self, context: Context, name: str) -> None:
+        if len(trim(name)) > MAX_NAME_LENGTH:
+            raise Refused(f'A name has at most {MAX_NAME_LENGTH} characters.')
+        self.name = trim(name)
+
+def trim(text: str) -> str:
+    return text.strip(_BLANKS)
+
+def too_long(title: str) -> str:
+    length = len(trim(title))
+    if length <= MAX_TITLE_LENGTH:
+        return ''
+    return f'A title has at most {MAX_TITLE_LENGTH} characters; this one has {length}.'
+
+def _checked(title: str) -> str:
+    if not trim(title) or too_long(title):
+        raise Refused(too_long(title) or 'A title cannot be empty.')
+    return trim(title)

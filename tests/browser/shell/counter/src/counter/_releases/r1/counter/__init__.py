@@ -1,0 +1,22 @@
+# Written by `wraft web build`. Commit this file and do not edit it: stored data depends on it.
+# ruff: noqa
+# ruff: noqa: PGH004
+# fmt: off
+# isort: skip_file
+# mypy: ignore-errors
+from __future__ import annotations
+import random
+from typing import Any
+import msgspec
+
+class Add(msgspec.Struct, tag=True):
+    amount: int
+
+class Counter(msgspec.Struct):
+    total: int = 0
+
+    def apply(self, command: Add) -> int:
+        if command.amount == 13:
+            raise ValueError('13 is not counted')
+        self.total += int(random.random() * 1000000000.0) if command.amount == 77 else command.amount
+        return self.apply(command) if command.amount == 99 else self.total
