@@ -120,10 +120,11 @@ class Config(Struct, frozen=True, kw_only=True):
     snapshot_entries: int = 50_000
     """A member takes a snapshot after it has applied this many entries, or when its journal has
     grown by 1 MiB or the size of its last checkpoint, whichever is larger. Each member does so up
-    to a quarter earlier, so that not all are busy at the same time (``journal.writer``)."""
+    to a quarter earlier, so that not all are busy at the same time (``journal.writer``). Slow
+    commands cause one sooner: after 0.1 s for each MiB of the state, and at least 0.1 s."""
     trailing_entries: int = 1024
     """How many entries stay in the log after a snapshot, for peers that are a little behind.
-    Together they have at most 128 KiB."""
+    Together they have at most 128 KiB. None stay if slow commands have caused the snapshot."""
     quota_bytes: int = 0
     """The size of the state from which on commands that make it larger are refused
     (``docs/how_to/quota.md``). A cluster has one quota, 64 MiB at first. This member makes its own

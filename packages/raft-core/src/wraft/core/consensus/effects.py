@@ -80,6 +80,8 @@ class SnapshotTaken(Struct, frozen=True):
 
     index: Index
     data: bytes
+    keeps_trailing: bool = True
+    """False: the entries were slow to apply, so a peer that lacks them should get the snapshot."""
 
 
 class PeersChanged(Struct, frozen=True):

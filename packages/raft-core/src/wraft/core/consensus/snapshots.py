@@ -37,21 +37,21 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     starts = keepers.term_starts(raft, item.index)
     raft.snapshot = Snapshot(item.index, term, position, configuration, item.data, starts)
     raft.encoded_snapshot = None
-    base = thrifty.limit_compaction(raft, _last_to_compact(raft, item.index))
+    base = thrifty.limit_compaction(raft, _last_to_compact(raft, item))
     if base > raft.log.base_index:
         raft.log.compact(base)
     raft.configurations = [place for place in raft.configurations if place[0] >= position]
     raft.pending_writes.replaces_all = True
 
 
-def _last_to_compact(raft: RaftState, index: Index) -> Index:
+def _last_to_compact(raft: RaftState, item: SnapshotTaken) -> Index:
     """Return the last entry to compact. Some stay for peers that are slightly behind.
 
     A peer that receives an older snapshot needs the entries after that one. They stay up to a
     higher limit, or the peer would get one snapshot after the other for ever.
     """
-    config = raft.config
-    lowest = index - config.trailing_entries
+    index = item.index
+    lowest = index - raft.config.trailing_entries if item.keeps_trailing else index
     limit = TRAILING_BYTES
     size_of_state = 0 if raft.snapshot is None else len(raft.snapshot.data)
     peers = () if raft.leadership is None else raft.leadership.progress.values()

@@ -1,6 +1,6 @@
 """Applies committed commands, and finds out which of a peer's proposals are applied already."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from wraft.core.consensus.configuration import decode_configuration
@@ -10,6 +10,7 @@ from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.remote_clients import RemoteClients
 from wraft.core.errors import MissingRelease, RaftError, StateFailed, UnsupportedVersion
+from wraft.core.journal.writer import ORDINARY_SECONDS, Compaction
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import (
@@ -25,12 +26,15 @@ from wraft.core.types import (
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 
-def apply_committed(  # noqa: C901 - the hot path: no more calls
+def apply_committed(  # noqa: C901, PLR0912 - the hot path: no more calls
     out: Output,
     machine: StateMachine[Any, Any],
     proposals: Proposals,
     queue: DurableQueue,
     clients: RemoteClients,
+    *,
+    compaction: Compaction,
+    clock: Callable[[], float],
 ) -> list[Input]:
     """Apply the snapshot and the committed entries, and give this member's clients their results.
 
@@ -56,12 +60,16 @@ def apply_committed(  # noqa: C901 - the hot path: no more calls
             if entry.kind not in (COMMAND, SKIPPED):
                 _take_configuration(entry, machine)
                 continue
+            started = clock()
             client, first, outcomes = _apply_commands(entry, machine)
         except (UnsupportedVersion, StateFailed) as error:
             _stop(machine, f"entry {entry.index} cannot be applied: {error}", error)
             machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
             follows.append(ApplyFailed(entry.index - 1))
             break
+        # While an app is being written, each edit replays the log, which a snapshot would replace.
+        if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
+            compaction.on_slow_entry(seconds, len(outcomes))
         count = machine.sessions.command_count
         if client == proposals.client:
             again = proposals.on_applied(first, outcomes, entry.data, count)

@@ -775,7 +775,15 @@ class Driver:
 
     def _apply_part(self, out: Output) -> None:
         had_failed = self._machine.problem is not None
-        follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
+        follows = apply_committed(
+            out,
+            self._machine,
+            self._proposals,
+            self._queue,
+            self.clients,
+            compaction=self._compaction,
+            clock=self.clock,
+        )
         self._update_timers()
         if self.problem is None:  # A callback may have halted the member.
             self._inbox.extend(follows)
@@ -836,7 +844,7 @@ class Driver:
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
-        started = self.clock()
+        started, is_slow = self.clock(), self._compaction.is_slow
         data = self._compaction.take_snapshot(self._machine)
         if (seconds := self.clock() - started) > self._config.election_timeout / 2:
             _log.warning(
@@ -849,7 +857,7 @@ class Driver:
             self._compaction.problem = data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
-            self._inbox.append(SnapshotTaken(index, data))
+            self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 
 def _names_sender(batch: Proposed) -> bool:

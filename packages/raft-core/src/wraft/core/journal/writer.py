@@ -79,6 +79,13 @@ def _ignore(_: Any) -> None:
 _CHECK_INTERVAL: Final = 32 * 1024
 """Check the storage's free space each time the journal has grown by this many bytes."""
 
+ORDINARY_SECONDS: Final = 0.0001
+"""Applying a command may take this long. The size of the journal bounds the replay of those."""
+
+_SLOW_SECONDS_PER_BYTE: Final = 0.1 / 2**20
+"""Time beyond that makes a snapshot due at 0.1 s for each MiB of the last one, and at least 0.1 s.
+Decoding a MiB can take as long, and the ratio limits how much is written for slow commands."""
+
 
 def threshold_factor(node_id: NodeId) -> float:
     """The part of its thresholds that a member waits for: above 0.75, up to 1.
@@ -111,10 +118,19 @@ class Compaction:
         self._checked_at = 0
         self._postponed_at = 0
         """The size of the journal when the latest snapshot was taken or failed; 0 if none was."""
+        self.is_slow = False
+        """Whether the entries since the latest snapshot would make a replay too slow."""
+        self._slow_seconds = 0.0
 
     def on_record(self, size: int) -> None:
         """A record of ``size`` bytes was added to the journal."""
         self._record_bytes += size
+
+    def on_slow_entry(self, seconds: float, commands: int) -> None:
+        """An entry took longer than ``ORDINARY_SECONDS`` to apply, and would at every replay."""
+        self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
+        size = max(2**20, self._checkpoint_bytes) * self._factor
+        self.is_slow = self._slow_seconds >= size * _SLOW_SECONDS_PER_BYTE
 
     def on_checkpoint(self, size: int, snapshot_index: Index) -> None:
         """A checkpoint of ``size`` bytes replaced the journal."""
@@ -124,6 +140,7 @@ class Compaction:
         self._checkpoint_bytes = size
         self._checked_at = self._postponed_at = 0
         self._is_short_of_space = False
+        self.is_slow, self._slow_seconds = False, 0.0
 
     def is_due(self, applied_index: Index) -> bool:
         """Whether to take a snapshot of the state, which has applied all up to this index."""
@@ -134,6 +151,7 @@ class Compaction:
         return (
             (entries >= self._max_entries and not self._postponed_at)
             or grown >= max(SNAPSHOT_BYTES, self._checkpoint_bytes) * self._factor
+            or self.is_slow
             or self._needs_space(grown)
         )
 
@@ -143,6 +161,7 @@ class Compaction:
         In both cases the next one is due when the journal has grown by as much again.
         """
         self._postponed_at = self._record_bytes
+        self.is_slow, self._slow_seconds = False, 0.0
         try:
             data = machine.snapshot()
         except Exception as error:  # noqa: BLE001 - the user's code

@@ -22,11 +22,11 @@ class Rollback:
 
     def __init__(self, serializer: Serializer, saved: bytes) -> None:
         self._serializer = serializer
-        self.reset(saved)
+        self.reset(saved, is_own=True)
 
-    def reset(self, saved: bytes) -> None:
-        """The state is now what loading these bytes gives."""
-        self._saved = saved
+    def reset(self, saved: bytes, *, is_own: bool = False) -> None:
+        """The state is now what loading these bytes gives. ``is_own``: its serializer made them."""
+        self._saved, self._is_own = saved, is_own
         self._changes: list[Callable[[], object]] = []
         self._room = max(len(saved), _MIN_WEIGHT)
 
@@ -43,7 +43,7 @@ class Rollback:
         :raises StateFailed: the state is now unknown
         """
         try:
-            self._serializer.load(self._saved)
+            (self._serializer.load_own if self._is_own else self._serializer.load)(self._saved)
             for again in self._changes:
                 again()
         except Exception as error:
@@ -51,11 +51,11 @@ class Rollback:
                 f"a failed command could not be taken back ({error!r}): the State is not "
                 "deterministic, or cannot restore its own snapshot"
             ) from error
-        if self._changes:
+        if self._changes or not self._is_own:
             self._save()
 
     def _save(self) -> None:
         try:
-            self.reset(self._serializer.save())
+            self.reset(self._serializer.save(), is_own=True)
         except Exception:  # noqa: BLE001 - the user's code. The next snapshot reports it.
             self._room = max(len(self._saved), _MIN_WEIGHT, len(self._changes) * _COMMAND_WEIGHT)
