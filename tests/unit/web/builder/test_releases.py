@@ -269,6 +269,16 @@ def test_a_file_of_release_1_opens_in_release_3(project: Project) -> None:
         assert decode_file(file, "store", module.Shop()).stock == {7: [module.Item("tea")]}
 
 
+def test_a_draft_migrates_a_file_of_the_latest_release(project: Project) -> None:
+    with project.imported():
+        file = encode_file("store", importlib.import_module("store.state").Shop({7: []}))
+    project.edit({"items": "things", "# more": migrate(RENAME)})
+    with project.imported():
+        shop = importlib.import_module("store.state").Shop
+        releases_of(shop).is_draft = True
+        assert decode_file(file, "store", shop()).things == {7: []}
+
+
 def test_an_edited_copy_is_refused_until_its_checksum_is_replaced(project: Project) -> None:
     copy, hashes = project.releases / "r1/store/state.py", project.hashes()
     copy.write_bytes(copy.read_bytes().replace(b"\n", b"\r\n"))

@@ -77,7 +77,10 @@ releases_of: Final[Callable[[type], Releases]] = cache(Releases)
 
 def stored_version(state: object) -> int:
     """Return the number that marks this State's snapshots and files, and that ``migrate`` gets."""
-    return len(releases_of(type(state)).all) or getattr(state, "state_version", 0)
+    releases = releases_of(type(state))
+    if not releases.all:
+        return getattr(state, "state_version", 0)
+    return len(releases.all) + releases.is_draft  # A draft will become the next release.
 
 
 def _read_index(package: str) -> list[tuple[str, ...]]:
