@@ -21,7 +21,7 @@ from msgspec import Struct
 
 class Words(Struct):
     words: set[str] = set()
-    luck: float = 0
+    luck: float = 0.0
 
     def apply(self, text: str) -> float:
         self.words.update(text.split())

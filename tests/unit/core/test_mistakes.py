@@ -11,19 +11,20 @@ import threading
 import time
 import uuid
 from collections import defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, make_dataclass
 from datetime import UTC, datetime, timedelta, timezone
+from decimal import Decimal
 from functools import cache, cached_property
 from queue import SimpleQueue
 from time import time as imported_time
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import msgspec
 import pytest
 from msgspec import Struct
 
 from wraft.core import Context, Refused, command
-from wraft.core.errors import StateMistake
+from wraft.core.errors import InvalidState, StateMistake
 from wraft.testing import Replica, check_state
 
 NAMES = ["ann", "ben", "cem", "dan"]
@@ -45,7 +46,7 @@ class Game:
     others: list[str] = field(default_factory=list)
     points: dict[str, int] = field(default_factory=dict)
     notes: list[Note] = field(default_factory=list)
-    number: float = 0
+    number: float = 0.0
     start: datetime | None = None
 
     @command
@@ -233,16 +234,70 @@ def test_the_suite_runs_the_timers() -> None:
         check_state(Game, Game.later())
 
 
-class Deadline(Struct):
-    ends: float = 0
+@dataclass
+class Score:
+    points: float = 0.0
+
+
+class Scores(Struct):
+    best: float | None = None
+    by_name: dict[str, float] = {}
+    by_points: dict[float, str] = {}
+    seen: set[float] = set()
+    rounds: list[Score] = []
+    either: int | float = 0
 
     @command
-    def start(self, context: Context) -> None:
-        self.ends = context.now + 20
+    def put(self, context: Context, name: str, *, whole: bool) -> None:
+        one = 1 if whole else 1.0
+        values = {"by_name": {"ann": one}, "by_points": {one: "ann"}, "seen": {one}}
+        setattr(self, name, {**values, "rounds": [Score(one)]}.get(name, one))
 
 
-def test_the_suite_accepts_a_whole_number_in_a_float_field() -> None:
-    check_state(Deadline, Deadline.start())
+@pytest.mark.parametrize(
+    "name, place",
+    [
+        ("best", "Scores.best"),
+        ("by_name", "Scores.by_name['ann']"),
+        ("by_points", "a key of Scores.by_points"),
+        ("seen", "an item of Scores.seen"),
+        ("rounds", "Scores.rounds[0].points"),
+    ],
+)
+def test_an_int_in_place_of_a_float_is_named(name: str, place: str) -> None:
+    check_state(Scores, Scores.put(name, whole=False), Scores.put("either", whole=True))
+    with pytest.raises(StateMistake, match=r"0\.0 or float\(n\)") as raised:
+        Replica(Scores()).propose(Scores.put(name, whole=True))
+    assert str(raised.value).startswith(f"{place} is 1, but 1.0 after a snapshot")
+
+
+@pytest.mark.parametrize(
+    "kind, default, right",
+    [
+        (float, 0, "0.0"),
+        (float | None, 1, "1.0"),
+        (tuple[float, float], (0, 0.5), "(0.0, 0.5)"),
+        (Decimal, 0, "Decimal('0')"),
+    ],
+)
+@pytest.mark.parametrize("make", [msgspec.defstruct, make_dataclass])
+def test_a_default_that_a_snapshot_would_change_is_refused_without_checks(
+    make: Any, kind: Any, default: object, right: str
+) -> None:
+    player = make("Player", [("score", kind, default)])
+    state = msgspec.defstruct("More", [("players", list[player], [])], bases=(Scores,))  # type: ignore[valid-type]  # made at run time
+    with pytest.raises(InvalidState, match="score of Player has the default") as raised:
+        Replica(state(), check_seconds=None)
+    assert str(raised.value).endswith(f"write {right}")
+
+
+def test_such_a_default_of_a_parameter_is_refused() -> None:
+    class Bonus(Scores):
+        @command
+        def add(self, context: Context, points: float = 1) -> None: ...
+
+    with pytest.raises(InvalidState, match=r"points of add has the default 1,.* write 1\.0"):
+        Replica(Bonus(), check_seconds=None)
 
 
 class Seats(Struct):
@@ -283,7 +338,7 @@ class Seat:
 class Careful(Struct, dict=True):
     players: set[str] = set()
     order: list[str] = []
-    total: float = 0
+    total: float = 0.0
 
     @cached_property
     def rules(self) -> str:

@@ -196,7 +196,7 @@ class _CheckedMachine(StateMachine[Any, Any]):
         if found := self._state_differs(restored):
             return (
                 f"{found} after a snapshot was restored. Keep all data in fields, and give each "
-                "value exactly the type of its annotation"
+                "value exactly the type of its annotation, such as 0.0 or float(n) for a float"
             )
         return None
 

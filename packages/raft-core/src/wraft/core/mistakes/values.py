@@ -1,4 +1,4 @@
-"""Says where two states differ. ``==`` is not enough: it ignores the order of a dict."""
+"""Says where two states differ. ``==`` is not enough: it ignores types and a dict's order."""
 
 from dataclasses import fields, is_dataclass
 from datetime import datetime
@@ -23,6 +23,7 @@ def difference(one: Any, other: Any, name: str) -> str | None:
         if names is None and not isinstance(one, dict | list | tuple):
             if not _are_equal(one, other):
                 return f"{name} is {short(one)}, but {short(other)}"
+            todo += _equal_items(one, other, f"an item of {name}")
             if isinstance(one, datetime) and one.utcoffset() != other.utcoffset():
                 return f"{name} is in the time zone {one.tzinfo}, but in {other.tzinfo}"
             continue
@@ -37,6 +38,7 @@ def difference(one: Any, other: Any, name: str) -> str | None:
         elif isinstance(one, dict):
             if list(one) != list(other):
                 return f"{name} has the keys {short(list(one))}, but {short(list(other))}"
+            todo += _equal_items(one, other, f"a key of {name}")
             todo += [(value, other[key], f"{name}[{key!r}]") for key, value in one.items()]
         elif len(one) != len(other):
             return f"{name} is {short(one)}, but {short(other)}"
@@ -47,7 +49,16 @@ def difference(one: Any, other: Any, name: str) -> str | None:
 
 def _are_equal(one: Any, other: Any) -> bool:
     is_nan = one != one and other != other  # noqa: PLR0124 - only NaN differs from itself
-    return is_nan or callable(one) or bool(one == other)
+    # 1 equals 1.0, but ``str`` shows the difference.
+    return is_nan or callable(one) or (type(one) is type(other) and bool(one == other))
+
+
+def _equal_items(one: Any, other: Any, name: str) -> list[tuple[Any, Any, str]]:
+    """Pair the items of two equal sets, or the keys of two dicts."""
+    if not isinstance(one, set | frozenset | dict):
+        return []
+    twins = {item: item for item in other}
+    return [(item, twins[item], name) for item in one]
 
 
 def _field_names(value: Any) -> tuple[str, ...] | None:

@@ -111,7 +111,7 @@ def _names_in(kind: Any) -> frozenset[str]:
     return frozenset(
         " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
         + f" {getattr(node, 'tag', None)}"
-        for node in _types_in(kind)
+        for node in types_in(kind)
         if hasattr(node, "fields")
     )
 
@@ -121,7 +121,8 @@ def _kinds(node: inspect.Type) -> str:
     return f"{type(node).__name__}[{','.join(parts)}]"
 
 
-def _types_in(kind: Any) -> list[inspect.Type]:
+def types_in(kind: Any) -> list[inspect.Type]:
+    """Return this type and all types within it, at any depth."""
     try:
         waiting = [inspect.type_info(kind)]
     except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.

@@ -5,17 +5,21 @@ A snapshot is made with the State's own methods, or of its fields.
 
 import inspect
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import fields, is_dataclass
+from functools import cache
 from typing import Any, Final, Protocol, Union, cast, get_type_hints
 
 import msgspec
+from msgspec.msgpack import encode
 
 from wraft.core.context import Context
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.state_machine.digest import types_in
 from wraft.core.state_machine.releases import stored_version
-from wraft.core.state_machine.stored import StateDecoder
+from wraft.core.state_machine.stored import HasFields, StateDecoder
 from wraft.core.wire.decoding import may_be_deep, require_shallow
 
 
@@ -61,6 +65,29 @@ def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
             "A second parameter must be context: Context"
         )
     return hints[parameters[0]], hints["return"]
+
+
+@cache
+def check_defaults(kind: Any) -> None:
+    """Refuse a default such as ``score: float = 0``, anywhere in this type.
+
+    A member that has loaded a snapshot would have 0.0 where the others have 0.
+
+    :raises InvalidState: there is one
+    """
+    for node in types_in(kind):
+        if not isinstance(node, HasFields):
+            continue
+        for field in node.fields:
+            default = loaded = field.default
+            if isinstance(default, int | float | tuple):
+                with suppress(TypeError, NameError, KeyError, msgspec.ValidationError):
+                    loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
+            if loaded is not default and encode(loaded) != encode(default):
+                raise InvalidState(
+                    f"{field.name} of {node.cls.__name__} has the default {default!r}, which "
+                    f"becomes {loaded!r} whenever it is stored and loaded: write {loaded!r}"
+                )
 
 
 def takes_context(state: State[Any, Any]) -> bool:

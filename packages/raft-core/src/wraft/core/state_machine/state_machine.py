@@ -25,6 +25,7 @@ from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
     app_name_of,
     apply_function,
+    check_defaults,
     result_decoder,
     serializer_of,
     supported_version,
@@ -109,6 +110,8 @@ class Program:
                 f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
             ) from error
         self.serializer = serializer_of(state, release.number if release else None)
+        for kind in type(state), self.command_type:
+            check_defaults(kind)
         self.apply = apply_function(state)
         methods = commands_of(type(state)).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}

@@ -187,7 +187,7 @@ class StateConformance:
     # --- help -------------------------------------------------------------------------------------
 
     def _difference(self, one: State[Any, Any], other: State[Any, Any]) -> str | None:
-        """Say where two states differ. Equal ones can have other bytes: 0 comes back as 0.0."""
+        """Say where two states differ. Equal ones can have other bytes: a set has any order."""
         if self.encode(one) == self.encode(other):
             return None
         if type(self).encode is not StateConformance.encode:
