@@ -5,7 +5,6 @@ A snapshot is made with the State's own methods, or of its fields.
 
 import inspect
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from functools import cache
 from typing import Any, Final, Protocol, Union, cast, get_type_hints
@@ -79,11 +78,13 @@ def check_defaults(kind: Any) -> None:
         if not isinstance(node, HasFields):
             continue
         for field in node.fields:
-            default = loaded = field.default
-            if isinstance(default, int | float | tuple):
-                with suppress(TypeError, NameError, KeyError, msgspec.ValidationError):
-                    loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
-            if loaded is not default and encode(loaded) != encode(default):
+            if not isinstance(default := field.default, int | float | tuple):
+                continue
+            try:
+                loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
+            except (TypeError, NameError, KeyError, msgspec.ValidationError):
+                continue  # A default that does not fit at all is reported when it is saved.
+            if encode(loaded) != encode(default):
                 raise InvalidState(
                     f"{field.name} of {node.cls.__name__} has the default {default!r}, which "
                     f"becomes {loaded!r} whenever it is stored and loaded: write {loaded!r}"
