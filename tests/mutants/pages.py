@@ -3,6 +3,35 @@
 from tests.mutants.planting import Mutant
 
 MUTANTS: tuple[Mutant, ...] = (
+    # Releases
+    Mutant(
+        "the newest code applies the entries of earlier releases",
+        "test_no_edit_changes_existing_data",
+        "core/state_machine/state_machine.py",
+        "if release is None or release == self.own.release:",
+        "if release is None or release in self.releases.usable:",
+    ),
+    Mutant(
+        "a snapshot does not say which release wrote it",
+        "test_no_edit_changes_existing_data",
+        "core/state_machine/state_machine.py",
+        "written_by = self.release and self.program.release",
+        "written_by = None",
+    ),
+    Mutant(
+        "a member offers its release to a cluster of another build",
+        "test_other_code_is_not_mistaken_for_the_release",
+        "core/consensus/extensions/state_versions.py",
+        "current in releases[:-1] and raft.versions.can_apply",
+        "current.number < len(releases)",
+    ),
+    Mutant(
+        "a failed migration also stops later releases",
+        "test_a_migration_that_fails_only_at_the_switch_loses_nothing",
+        "core/state_machine/state_machine.py",
+        "if program is self.own or isinstance(error.__cause__, MemoryError):",
+        "if error:",
+    ),
     # Stored data
     Mutant(
         "a checkpoint is committed apart from the deletion of its records",

@@ -82,7 +82,7 @@ VERSION_BUGS = (
     Bug(
         "a member that cannot apply the log never campaigns",
         "may_campaign",
-        " or sees_able_voter(raft)",
+        " or sees_able_member(raft)",
         "",
         (),
         shown_by="test_a_blocked_member_campaigns_for_another_one_that_does_not_win",
@@ -114,7 +114,7 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log steps down before another one is up to date",
         "hand_over",
-        "elif raft.versions.can_apply or not state_versions.sees_able_voter(raft):",
+        "elif raft.versions.can_apply or not state_versions.sees_able_member(raft):",
         "else:",
         (),
         shown_by="test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date",

@@ -70,7 +70,7 @@ def hand_over(raft: RaftState, leadership: Leadership) -> None:
     target = best_successor(raft, leadership)
     if target is not None:
         _start(raft, leadership, target, "", None)
-    elif raft.versions.can_apply or not state_versions.sees_able_voter(raft):
+    elif raft.versions.can_apply or not state_versions.sees_able_member(raft):
         raft.become_follower(raft.term, None)
 
 

@@ -241,7 +241,8 @@ class StateMachine(Generic[Command, Result]):
         outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
         if len(outcomes) == len(batch.commands):
             return outcomes
-        self.commands_to_apply(batch.commands)
+        if not self.missing_release:
+            self.commands_to_apply(batch.commands)
         return None
 
     def apply(

@@ -7,6 +7,7 @@ version in force at an entry is that of the last configuration before it, on eve
 
 An app that was built for browsers has releases instead (``state_machine.releases``). Its members
 cannot be restarted in turn, so the leader switches to a newer release as soon as one member has it.
+If that is only a learner, an older voter continues to lead for it.
 A cluster that began without a release never gets one: nobody knows what code applied its log.
 
 A member may still get an entry that it cannot apply: it was started with an older program, say. Its
@@ -67,16 +68,17 @@ def may_lead(raft: RaftState, member: NodeId) -> bool:
     return header.can_apply and header.state_version >= raft.configuration.state_version
 
 
-def sees_able_voter(raft: RaftState) -> bool:
-    """Whether another voter is connected that can apply all entries."""
+def sees_able_member(raft: RaftState) -> bool:
+    """Whether another member is connected that can apply all entries, and that needs a leader."""
     configuration = raft.configuration
-    voters = configuration.replicas if configuration.keepers else configuration.all_voters
-    return any(may_lead(raft, peer) for peer in voters & raft.connected)
+    with_learners = configuration.keepers or configuration.release
+    members = configuration.replicas if with_learners else configuration.all_voters
+    return any(may_lead(raft, peer) for peer in members & raft.connected)
 
 
 def may_campaign(raft: RaftState) -> bool:
     """Whether this voter can apply the log, or could bring one that can up to date."""
-    return raft.versions.can_apply or sees_able_voter(raft)
+    return raft.versions.can_apply or sees_able_member(raft)
 
 
 def lets_others_campaign(raft: RaftState) -> bool:

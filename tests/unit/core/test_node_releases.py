@@ -1,0 +1,262 @@
+"""Whatever an author edits, each entry is applied by the release that was in force at it."""
+
+import sys
+from collections.abc import AsyncIterator, Iterator
+from contextlib import AsyncExitStack, asynccontextmanager
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import anyio
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.releases import Builds, Code, builds_in, data_of
+from tests.unit.core.test_keepers import CONFIG, People
+from tests.waiting import eventually
+from wraft.core import Node, Refused, Viewer, prepare_bootstrap
+from wraft.core.errors import MissingRelease
+from wraft.core.memory import MemoryStorage
+from wraft.core.state_machine.releases import releases_of
+
+ONE = Code()
+TWO = Code(earliest=2000)
+BROKEN = Code(renames=1, fault="raise KeyError('oops')")
+
+
+@pytest.fixture
+def builds(tmp_path: Path) -> Iterator[Builds]:
+    with builds_in(tmp_path) as made:
+        yield made
+
+
+class Devices(People):
+    """Each is killed at the end of its visit, so the next one replays its log."""
+
+    @asynccontextmanager
+    async def open(self, name: str, app: Any) -> AsyncIterator[Node[Any, Any]]:
+        is_first = not self.storages
+        async with Node(
+            app(),
+            node_id=name,
+            storage=self.storages.setdefault(name, MemoryStorage()),
+            transport=self.network.transport(),
+            config=self.config,
+            bootstrap=is_first,
+        ) as node:
+            yield node
+            await anyio.sleep(1)  # until it has stored its commit index
+            node.halt(Refused("killed"))
+
+
+async def enter(node: Node[Any, Any], command: Any) -> Any:
+    """Propose a command as a page does. Return its result or its error."""
+    ended: list[Any] = []
+    node.enqueue(command, ended.append)
+    return (await eventually(lambda: ended))[0]
+
+
+async def enter_three(node: Node[Any, Any]) -> None:
+    app: Any = type(node.state)
+    for command in app.save("Typo", 26), app.save("Wrong"), app.save("Hotel"), app.delete(2):
+        await enter(node, command)
+
+
+THREE = [(1, "Typo", 26), (3, "Hotel", 2026)], 3
+
+
+async def test_a_new_rule_applies_only_to_new_commands(builds: Builds) -> None:
+    devices, two = Devices(), builds.build(ONE, TWO)
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await enter_three(ann)
+    async with devices.open("ann", two) as ann:
+        assert str(await enter(ann, two.save("Typo", 26))) == "Check the year."
+        assert data_of(ann.state) == THREE
+
+
+async def _use(node: Node[Any, Any], code: Code, rng: Random) -> None:
+    """Enter random commands, and check that this code applies them."""
+    app: Any = type(node.state)
+    for _ in range(rng.randint(1, 8)):
+        items, last = data_of(await node.read(lambda state: state))
+        if items and rng.random() < 0.4:
+            method = getattr(app, rng.choice([code.delete, "lend"]))
+            await enter(node, method(rng.choice(items)[0]))
+            continue
+        year = rng.choice([26, 2025, 2026, None])
+        result = await enter(node, app.save("a tea", year) if year else app.save("a tea"))
+        is_refused = (year or code.default_year) < code.earliest
+        assert isinstance(result, Refused) if is_refused else result == last + code.step
+
+
+@pytest.mark.parametrize("has_keeper", [False, True])
+@pytest.mark.parametrize(
+    "seed", [*range(6), *(pytest.param(n, marks=pytest.mark.nightly) for n in range(6, 40))]
+)
+async def test_no_edit_changes_existing_data(builds: Builds, seed: int, has_keeper: bool) -> None:
+    rng = Random(seed)
+    has_snapshots = seed % 2
+    config = replace(CONFIG, target_size=1, snapshot_entries=7 if has_snapshots else 10_000)
+    devices, history = Devices(replace(config, trailing_entries=2)), [ONE.edited(rng)]
+    app = builds.build(*history)
+    async with devices.open("ann", app) as ann:
+        if has_keeper:
+            await devices.keep(ann)
+        async with devices.open("away", app) as away:
+            await _use(away, history[-1], rng)
+        data = data_of(await ann.read(lambda state: state))
+    for _ in range(3):
+        for _ in range(rng.randint(1, 2)):  # Nobody may open the first of two.
+            history.append(history[-1].edited(rng))
+        app = builds.build(*history)
+        async with devices.open("ann", app) as ann:
+            await enter(ann, getattr(app, history[-1].delete)(-1))
+            assert data_of(ann.state) == data
+            await _use(ann, history[-1], rng)
+            data = data_of(ann.state)
+    async with AsyncExitStack() as stack:
+        for name in ["away", "new"] if has_keeper else ["ann", "away", "new"]:
+            node = await stack.enter_async_context(devices.open(name, app))
+            await enter(node, getattr(app, history[-1].delete)(-1))
+            assert (data_of(node.state), node.status().state_problem) == (data, None)
+    if has_keeper and not has_snapshots:
+        viewer = Viewer(app())
+        viewer.apply(devices.keepers[0].storage.entries_from(1))
+        assert (data_of(viewer.state), viewer.problem) == (data, None)
+
+
+async def test_an_older_member_stops_at_the_switch_and_says_why(builds: Builds) -> None:
+    devices, two = Devices(), builds.build(ONE, TWO)
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await enter_three(ann)
+        async with devices.open("ben", two) as ben:
+            await eventually(lambda: ann.status().missing_release == 2)
+            assert "uses release 2 of the app, which this program lacks" in str(
+                ann.status().state_problem
+            )
+            assert data_of(ann.state) == THREE
+            assert await enter(ben, two.save("Tea")) == 4  # The only voter still leads.
+
+
+async def test_older_voters_let_a_newer_one_lead(builds: Builds) -> None:
+    devices, one, two = Devices(), builds.build(ONE), builds.build(ONE, TWO)
+    async with devices.open("ann", one) as ann, devices.open("ben", one):
+        async with devices.open("cem", one):
+            await eventually(lambda: len(ann.status().voters) == 3)
+        async with devices.open("cem", two) as cem:
+            assert isinstance(await enter(cem, two.save("Typo", 26)), Refused)
+
+
+async def test_a_device_without_a_majority_shows_its_data_in_the_new_form(builds: Builds) -> None:
+    devices, one = Devices(), builds.build(ONE)
+    async with devices.open("ann", one) as ann, devices.open("ben", one), devices.open("cem", one):
+        await eventually(lambda: len(ann.status().voters) == 3)
+        await enter_three(ann)
+    async with devices.open("ann", builds.build(ONE, replace(TWO, renames=1))) as ann:
+        assert ann.state.__struct_fields__[0] == "list_1"
+        assert data_of(ann.state) == THREE
+
+
+@pytest.mark.parametrize(
+    "history, running, advice",
+    [
+        ((ONE, Code(step=2)), None, "from another build"),
+        ((ONE, Code(step=2), Code(step=3)), None, "from another build"),
+        ((ONE, TWO), Code(step=2), "this State is not a release"),
+    ],
+)
+async def test_other_code_is_not_mistaken_for_the_release(
+    builds: Builds, history: tuple[Code, ...], running: Code | None, advice: str
+) -> None:
+    devices, two = Devices(replace(CONFIG, target_size=1)), builds.build(ONE, TWO)
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await enter_three(ann)
+    async with devices.open("ann", two) as ann:
+        await enter(ann, two.delete(-1))
+        async with devices.open("bot", builds.build(*history, running=running)) as bot:
+            assert advice in await eventually(lambda: bot.status().state_problem)
+        assert await enter(ann, two.save("Tea")) == 4
+
+
+async def test_a_cluster_that_began_without_a_release_never_gets_one(builds: Builds) -> None:
+    devices, draft, two = Devices(), builds.build(ONE), builds.build(ONE, Code(fields=1))
+    releases_of(draft).is_draft = True
+    async with devices.open("ann", draft) as ann, devices.open("bot", two) as bot:
+        await enter_three(bot)
+        await eventually(lambda: data_of(ann.state) == THREE)
+
+
+async def test_a_later_release_repairs_a_migration_that_has_failed(builds: Builds) -> None:
+    devices, fixed = Devices(), builds.build(ONE, BROKEN, Code(renames=1))
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await devices.keep(ann)
+        await enter_three(ann)
+        async with devices.open("ben", builds.build(ONE, BROKEN)) as ben:
+            assert "KeyError('oops')" in await eventually(lambda: ben.status().state_problem)
+            assert not ben.status().missing_release
+    async with devices.open("ben", fixed) as ben:
+        assert await enter(ben, fixed.save("Tea")) == 4
+        assert data_of(ben.state)[0][:2] == THREE[0]
+
+
+async def test_a_migration_that_fails_only_at_the_switch_loses_nothing(builds: Builds) -> None:
+    picky = Code(fault="assert not data['last']")
+    histories = [(ONE,), (ONE, picky), (ONE, picky, TWO)]
+    one, two, three = (builds.build(*history) for history in histories)
+    devices = Devices()
+    async with devices.open("ann", one) as ann:
+        await devices.keep(ann)
+        async with devices.open("ben", one):
+            await eventually(lambda: "ben" in ann.status().learners)
+        await enter_three(ann)
+        async with devices.open("ben", two) as ben:  # It has only the empty list so far.
+            await eventually(lambda: ann.status().missing_release and ben.status().state_problem)
+    async with devices.open("ann", three) as ann:
+        assert isinstance(await enter(ann, three.save("Typo", 26)), Refused)
+        assert data_of(ann.state) == THREE
+
+
+async def test_a_command_or_timer_that_the_new_release_lacks_halts_nobody(builds: Builds) -> None:
+    devices, one = Devices(), builds.build(ONE)
+    two = builds.build(ONE, Code(delete="remove"))
+    async with devices.open("ann", one) as ann:
+        await enter_three(ann)
+        await enter(ann, one.lend(3))
+    async with devices.open("ann", two) as ann:
+        await enter(ann, two.remove(-1))
+        async with devices.open("ben", one) as ben:
+            with pytest.raises(Refused, match="from another version of the app"):
+                await ben.propose(one.delete(1))
+        await anyio.sleep(1001)
+        assert (data_of(ann.state), ann.status().state_problem) == (THREE, None)
+
+
+async def test_a_release_is_imported_only_if_the_log_needs_it(builds: Builds) -> None:
+    devices, three = Devices(), builds.build(ONE, Code(step=2), TWO)
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await enter_three(ann)
+    async with devices.open("ann", three) as ann:
+        await enter(ann, three.delete(-1))
+    package = three.__module__.partition(".")[0]
+    assert [n for n in (1, 2, 3) if f"{package}._releases.r{n}" in sys.modules] == [1]
+
+
+async def test_imported_data_begins_a_cluster_with_its_release(builds: Builds) -> None:
+    devices, one, two = Devices(), builds.build(ONE), builds.build(ONE, TWO)
+    await prepare_bootstrap(devices.storages.setdefault("ann", MemoryStorage()), "ann", one(last=7))
+    async with devices.open("ann", one) as ann:
+        await enter(ann, one.save("Typo", 26))
+    async with devices.open("ann", two) as ann:
+        await enter(ann, two.delete(-1))
+        assert data_of(ann.state) == ([(8, "Typo", 26)], 8)
+
+
+async def test_a_viewer_names_the_release_that_it_lacks(builds: Builds) -> None:
+    devices, one, two = Devices(), builds.build(ONE), builds.build(ONE, TWO)
+    async with devices.open("ann", two) as ann:
+        await devices.keep(ann)
+        await ann.propose(two.save("Tea"))
+    viewer = Viewer(one())
+    viewer.apply(devices.keepers[0].storage.entries_from(1))
+    assert isinstance(viewer.problem, MissingRelease)
+    assert (viewer.problem.number, data_of(viewer.state)) == (2, ([], 0))
