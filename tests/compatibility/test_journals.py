@@ -98,7 +98,7 @@ async def test_a_member_goes_on(place: str, tmp_path: Path) -> None:
     machine.restore(found.snapshot.data)
     # msgspec silently skips a renamed field, and a session without it would apply a command twice.
     sessions = msgspec.msgpack.decode(machine.snapshot())[0]
-    assert sessions == msgspec.msgpack.decode(found.snapshot.data)[0]
+    assert sessions == {"failed_count": 0, **msgspec.msgpack.decode(found.snapshot.data)[0]}
     for items in (ITEMS, {**ITEMS, "new": "value"}):
         member, storage = await opened()
         network = MemoryNetwork()

@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import STEADY, Cluster
+from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
@@ -45,22 +45,24 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
         member.run("wait")
     leader.run("transfer", leader.node_id)
 
-    def wait_for_agreement() -> None:
-        last = leader.status["last_log_index"]
+    def propose_and_agree(proposer: MemberProcess, text: str) -> tuple[int, str]:
+        last = leader.status["last_log_index"] + 1
+        result = proposer.run("propose", text)
         wait_until(lambda: all(m.status["comparison"]["agreed_index"] >= last for m in members))
+        wait_until(lambda: leader.status["commit_index"] > last)  # the record
+        return last, result
 
-    leader.run("propose", '"each process has another order for these words"')
-    wait_for_agreement()
+    propose_and_agree(leader, '"each process has another order for these words"')
     assert not any(member.status["comparison"]["mismatch"] for member in members)
 
-    luck = leader.run("propose", '"dice"')
-    entry = leader.status["last_log_index"]
-    wait_for_agreement()
+    entry, luck = propose_and_agree(leader, '"dice"')
     for member in members:
         doctor = member.call("doctor")
         assert doctor.code == 1
         for text in (doctor.out, member.call("status").out, member.log):
-            assert f"came to differ at entry {entry}" in " ".join(text.split())
+            assert f"came to differ at one of the entries {entry - 1} to {entry}" in " ".join(
+                text.split()
+            )
     assert not (leader.directory / "corrupt-first.json").exists()
     for member in followers:
         kept = json.loads((member.directory / "corrupt-first.json").read_text())
@@ -70,6 +72,33 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     restarted = followers[0]
     restarted.kill()
     restarted.start()
-    assert restarted.run("propose", '"more"') == luck
-    wait_for_agreement()
+    assert propose_and_agree(restarted, '"more"')[1] == luck
     assert restarted.status["comparison"]["mismatch"] is None
+
+
+@pytest.mark.nightly
+def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
+    new_cluster: Cluster, tmp_path: Path
+) -> None:
+    program = tmp_path / "words.py"
+    program.write_text(PROGRAM)
+    member = new_cluster.member("a", state="words:Words")
+    member.program = tmp_path
+    member.start_alone(*STEADY)
+    member.run("propose", '"Tea"')
+    entry = 3  # after the configuration and the leader's first entry
+    wait_until(lambda: member.status["commit_index"] > entry)  # the record
+    member.kill()
+
+    program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))
+    member.start_without_waiting(*STEADY)
+    wait_until(lambda: "does not reproduce the state" in member.log)
+    doctor = " ".join(member.call("doctor").out.split())
+    assert f"entries 1 to {entry} does not reproduce" in doctor
+    assert f"--skip {entry + 1}" in doctor
+    member.stop()
+
+    program.write_text(PROGRAM)
+    member.start()
+    member.run("propose", '"more"')
+    assert (member.status["state_problem"], member.status["snapshot_index"]) == (None, 0)

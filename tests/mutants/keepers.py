@@ -75,6 +75,34 @@ MUTANTS: tuple[Mutant, ...] = (
         "keep_corrupt(node.state)",
         "keep_corrupt(page.make_state())",
     ),
+    Mutant(
+        "a member whose replay differs takes a snapshot when it stops",
+        "test_a_replay_that_differs_leaves_the_stored_data_alone",
+        "core/driver/driver.py",
+        "return  # The state may have changed in part.",
+        "pass",
+    ),
+    Mutant(
+        "a lone leader stops without recording its latest changes",
+        "test_a_replay_that_differs_leaves_the_stored_data_alone",
+        "core/driver/corruption.py",
+        "self._begin_round(self._clock(), raft.applied_index)",
+        "pass",
+    ),
+    Mutant(
+        "a replay is not compared once the program has other fields",
+        "test_a_changed_rule_is_found_whatever_else_has_changed",
+        "core/state_machine/replay.py",
+        "if differing:",
+        "if differing and len(shared) == len(digest.parts):",
+    ),
+    Mutant(
+        "a leader records a state that the other voters have not confirmed",
+        "test_a_leader_that_could_be_outvoted_records_nothing",
+        "core/driver/corruption.py",
+        "if not voters or 2 * len(voters & agreeing.keys()) > len(voters):",
+        "if agreeing:",
+    ),
     # The context of a command
     Mutant(
         "a member keeps its own timers when it installs a snapshot",

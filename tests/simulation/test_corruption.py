@@ -8,8 +8,13 @@ from wraft.testing import PROFILES
 from wraft.testing.simulation.profiles import COMPARE_INTERVAL
 
 
-@pytest.mark.nightly
-@pytest.mark.parametrize("name", sorted(PROFILES.keys() - {"corruption"}))
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=() if name == "updates" else pytest.mark.nightly)
+        for name in sorted(PROFILES.keys() - {"corruption"})
+    ],
+)
 def test_no_other_fault_causes_an_alarm(name: str) -> None:
     profile = PROFILES[name]
     config = replace(profile.config, compare_interval=COMPARE_INTERVAL)
@@ -21,5 +26,5 @@ def test_no_other_fault_causes_an_alarm(name: str) -> None:
 @pytest.mark.nightly
 def test_corrupt_states_are_found_and_repaired() -> None:
     counts = total_counts(range(60), PROFILES["corruption"])
-    require(counts, ["nobody was right", "crash", "snapshots installed"])
+    require(counts, ["nobody was right", "replay differed", "crash", "snapshots installed"])
     assert counts["repaired"] > 60

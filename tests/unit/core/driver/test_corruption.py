@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from wraft.core import CorruptState, RaftError, StateFailed
 from wraft.core.driver.corruption import CorruptionCheck, judge
+from wraft.core.state_machine.sessions import RECORD_PREFIX
 from wraft.core.wire.messages import DigestReply
 from wraft.testing import Profile
 from wraft.testing.simulation.cluster import SimulatedCluster
@@ -95,14 +96,15 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
     assert found == (list(right), sorted(replies.keys() - set(right)))
 
 
-def test_an_idle_cluster_compares_once_and_adds_no_entry() -> None:
+def test_an_idle_cluster_compares_once_and_records_once() -> None:
     cluster = Cluster()
     cluster.write()
     cluster.run(1)
     raft, verdicts = cluster.members[cluster.leader].raft, cluster.counts["states agreed"]
     assert raft is not None
     last = raft.log.last_index
-    assert [cluster.check(name).comparison().agreed_index for name in cluster.members] == [last] * 3
+    assert raft.log.entry(last).data.startswith(RECORD_PREFIX)
+    assert {cluster.check(name).comparison().agreed_index for name in cluster.members} == {last - 1}
     cluster.run(100)
     assert (raft.log.last_index, cluster.counts["states agreed"]) == (last, verdicts)
 
@@ -174,6 +176,22 @@ def test_of_two_that_differ_neither_is_replaced_while_the_third_is_away() -> Non
     cluster.simulated.start(away)
     cluster.run(3)
     assert (cluster.ledger(good).stain, cluster.are_equal(), cluster.read(good)) == (1, True, None)
+
+
+def test_a_leader_that_could_be_outvoted_records_nothing() -> None:
+    cluster = Cluster()
+    cluster.write()
+    cluster.run(0.1)
+    cluster.ledger(cluster.leader).stain = 7
+    for name in cluster.followers:
+        cluster.simulated.crash(name)
+    cluster.run(0.25)  # It still leads, and has a round alone.
+    cluster.simulated.start(cluster.followers[0])
+    cluster.run(5)
+    cluster.simulated.start(cluster.followers[1])
+    cluster.run(5)
+    assert (cluster.ledger(cluster.leader).stain, cluster.are_equal()) == (1, True)
+    assert not cluster.counts["replay differed"]
 
 
 def test_a_large_state_is_compared_rarely() -> None:

@@ -89,8 +89,8 @@ def test_the_digest_is_the_same_in_every_python() -> None:
     """This file also runs in Pyodide."""
     digest = digest_of(example())
     assert (digest.layout.hex(), digest.value.hex()) == (
-        "215ccf32e70514cede51866e4d4af672",
-        "ecee4fddc5f541430796cffd81d2d20b",
+        "fed78d889a021ca183f5c2e8d00ec69b",
+        "4ff436ea18895aaa484a90171bbd9546",
     )
 
 

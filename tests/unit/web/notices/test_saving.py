@@ -102,6 +102,11 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         "fragile",
         "Devices had different data. The app has an error.",
     ),
+    (
+        {"state_problem": "It differs.", "comparison": Comparison(replay_differs=True)},
+        "halted",
+        "The data cannot be shown. The app has an error.",
+    ),
     ({"state_problem": "It is too new."}, "halted", "This page is out of date. Reload it."),
     ({"problem": "No disk."}, "halted", "This device has stopped. It saves no more changes."),
     ({"error_type": "Removed"}, "halted", "This device was removed. It gets no more changes."),

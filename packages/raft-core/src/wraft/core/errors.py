@@ -13,6 +13,7 @@ RaftError
 |   |-- Refused                the State said no: an ordinary answer
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
+|   `-- ReplayMismatch         replaying the log gives a state that was never acknowledged
 |-- OutcomeUnknown             the command may be applied or not
 |-- Stopped                    the member does not run
 |   |-- Removed                it was removed from the cluster
@@ -153,6 +154,13 @@ class StateFailed(RaftError):
 
     If no member can apply the log, proposals end with this error as well. They may be applied
     later, unless an operator skips their entry: see ``docs/how_to/skip_an_entry.md``.
+    """
+
+
+class ReplayMismatch(StateFailed):
+    """Replaying the log does not reproduce the state that was acknowledged.
+
+    The message names the entries. See ``docs/explanation/corruption.md``.
     """
 
 

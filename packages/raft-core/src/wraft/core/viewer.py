@@ -1,6 +1,6 @@
 """A replica that only reads: it is no member, and has neither Raft nor a storage."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Sequence
 from typing import Any, Generic, TypeVar
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
@@ -34,8 +34,8 @@ class Viewer(Generic[S]):
         self.configuration = Configuration()
         """In force at ``index``. It names the cluster and its generation."""
         self.problem: RaftError | None = None
-        """Why it applies nothing more: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``.
-        ``state`` may then have a part of an entry or of a snapshot."""
+        """Why it applies nothing more: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``,
+        such as ``ReplayMismatch``. ``state`` may then be incomplete or wrong: do not show it."""
         self._machine: StateMachine[Any, Any] = StateMachine(state)
         self._empty = Snapshot(0, 0, 0, self.configuration, self._machine.snapshot())
         self._observers: list[Callable[[], object]] = []
@@ -64,7 +64,7 @@ class Viewer(Generic[S]):
             self.configuration = snapshot.configuration
         self._notify()
 
-    def apply(self, entries: Iterable[Entry]) -> None:
+    def apply(self, entries: Sequence[Entry]) -> None:
         """Apply those of these committed entries that follow ``index`` without a gap.
 
         An entry that it cannot apply sets ``problem``. With a problem it does nothing.
@@ -73,8 +73,11 @@ class Viewer(Generic[S]):
         if self.problem is not None:
             return
         try:
+            records = self._machine.replay.select(entries)
             for entry in entries:
                 if entry.index == self.index + 1:
+                    if self.index in records:
+                        self._machine.replay.check(records[self.index][1])
                     self._apply(entry)
             self._machine.update_state()
         except RaftError as error:

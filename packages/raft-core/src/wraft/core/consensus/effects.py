@@ -76,12 +76,16 @@ class ApplyFailed(Struct, frozen=True):
 
 
 class SnapshotTaken(Struct, frozen=True):
-    """``data`` is the state after entry ``index``, which must be ``Raft.applied_index``."""
+    """``data`` is the state after entry ``index``, which must be ``Raft.applied_index``.
+
+    With ``is_copy`` it is another member's, of a later entry that is committed and durable here.
+    """
 
     index: Index
     data: bytes
     keeps_trailing: bool = True
     """False: the entries were slow to apply, so a peer that lacks them should get the snapshot."""
+    is_copy: bool = False
 
 
 class PeersChanged(Struct, frozen=True):

@@ -22,15 +22,17 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     """Store a snapshot of this member's state, and compact the log.
 
     It is ignored if a leader's snapshot has replaced the state in the same step. It replaces one of
-    the same entry: the state was repaired (``driver.corruption``).
+    the same entry: the state was repaired (``driver.corruption``). A member that has stopped
+    applying is repaired with a later one, which it then installs like a leader's.
 
     :raises InvariantBroken: the snapshot is of an entry that is not applied here
     """
     if item.index < (1 if raft.snapshot is None else raft.snapshot.index):
         return
     term = raft.log.term_at(item.index)
-    if term is None or item.index > raft.applied_index:
+    if term is None or item.index > (raft.commit_index if item.is_copy else raft.applied_index):
         raise InvariantBroken(f"entry {item.index} has a snapshot, but it is not applied here")
+    raft.versions.can_apply |= item.is_copy
     position, configuration = next(
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )

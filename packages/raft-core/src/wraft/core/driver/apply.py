@@ -9,7 +9,13 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.remote_clients import RemoteClients
-from wraft.core.errors import MissingRelease, RaftError, StateFailed, UnsupportedVersion
+from wraft.core.errors import (
+    MissingRelease,
+    RaftError,
+    ReplayMismatch,
+    StateFailed,
+    UnsupportedVersion,
+)
 from wraft.core.journal.writer import ORDINARY_SECONDS, Compaction
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
@@ -55,16 +61,23 @@ def apply_committed(  # noqa: C901, PLR0912 - the hot path: no more calls
     proposers = {item.index: item for item in out.resolved}
     remote: list[tuple[NodeId, Answer]] = []
     follows: list[Input] = []
+    records = machine.replay.select(out.apply)
     for entry in out.apply:
         try:
+            if entry.index - 1 in records:
+                machine.replay.check(records[entry.index - 1][1])
             if entry.kind not in (COMMAND, SKIPPED):
                 _take_configuration(entry, machine)
                 continue
             started = clock()
             client, first, outcomes = _apply_commands(entry, machine)
         except (UnsupportedVersion, StateFailed) as error:
-            _stop(machine, f"entry {entry.index} cannot be applied: {error}", error)
-            machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
+            if isinstance(error, ReplayMismatch):
+                _stop(machine, str(error), error)
+                machine.stuck_entry = records[entry.index - 1][0]
+            else:
+                _stop(machine, f"entry {entry.index} cannot be applied: {error}", error)
+                machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
             follows.append(ApplyFailed(entry.index - 1))
             break
         # While an app is being written, each edit replays the log, which a snapshot would replace.
@@ -105,6 +118,7 @@ def _stop(machine: StateMachine[Any, Any], problem: str, error: RaftError) -> No
 
 def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
     """:raises UnsupportedVersion: the snapshot cannot be read"""
+    machine.replay.on_snapshot(snapshot.index)
     machine.restore(snapshot.data, snapshot.configuration.state_version)
     machine.quota_bytes = snapshot.configuration.quota_bytes
 

@@ -1,13 +1,17 @@
 """Members compare digests of their states, and one that differs takes the cluster's.
 
 Raft gives all members the same log. Their states still differ if ``apply`` is not deterministic, or
-if a program changes its replica. etcd calls such a member corrupt. The algorithm sees nothing of
-this check: it adds no entry, and a corrupt member stores entries, votes and leads as before.
+if a program changes its replica. etcd calls such a member corrupt. A corrupt member stores entries,
+votes and leads as before.
 
 **A round.** Some time after a change, the leader names the last entry of its log. Each member sends
 its digest when it has applied exactly that entry, and the leader sends all of them its verdict
 (``judge``). Any message may get lost: the leader repeats rounds, ever more slowly, until one is
 complete and finds nothing. Then it is silent until the next change.
+
+**A record.** If a round finds nothing, the leader appends its digest to the log, for those who
+replay it later (``state_machine.replay``). A member whose replay differs stops applying. It is
+repaired like a corrupt one if there is a leader, which still has the acknowledged state.
 
 **A repair.** A corrupt member serves no linearizable read. It fetches a copy of the state from a
 member that is right (``driver.state_copies``), hands its own state to ``keep``, restores the copy,
@@ -19,20 +23,23 @@ one. With the old one, the next round finds the member again.
 """
 
 import logging
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from math import inf
 from typing import Any, Final
 
 from msgspec import Struct
 
+from wraft.core.consensus.effects import Input, Proposed, SnapshotTaken
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.apply import apply_again
 from wraft.core.driver.state_copies import StateCopies
 from wraft.core.errors import StateFailed, UnsupportedVersion
-from wraft.core.state_machine.digest import is_compared
+from wraft.core.state_machine.digest import Digest, is_compared
+from wraft.core.state_machine.replay import encode_record
+from wraft.core.state_machine.sessions import RECORD_PREFIX
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, NodeId, Term
+from wraft.core.types import Entry, Index, NodeId, Term
 from wraft.core.wire.messages import (
     DigestMessage,
     DigestReply,
@@ -87,6 +94,8 @@ class Comparison(Struct, frozen=True):
     """How often this member has taken the cluster's state since it started."""
     problem: str | None = None
     """Why this member's state is not compared, or not repaired; None if nothing prevents it."""
+    replay_differs: bool = False
+    """Whether ``Status.state_problem`` is a ``ReplayMismatch``. Do not show the state then."""
 
 
 class CorruptState(Struct, frozen=True):
@@ -137,6 +146,7 @@ class CorruptionCheck:
     """One member's part in the rounds, and its repair.
 
     :param transmit: sends a message at once
+    :param put: adds an input of the next step
     :param on_corrupt: called with the reason when this member must stop serving reads
     """
 
@@ -147,6 +157,7 @@ class CorruptionCheck:
         copies: StateCopies,
         *,
         transmit: Callable[[NodeId, DigestMessage], None],
+        put: Callable[[Input], None],
         clock: Callable[[], float],
         on_corrupt: Callable[[str], None],
     ) -> None:
@@ -173,6 +184,7 @@ class CorruptionCheck:
         self._machine = machine
         self._copies = copies
         self._transmit = transmit
+        self._put = put
         self._clock = clock
         self._on_corrupt = on_corrupt
         self._interval = raft.config.compare_interval
@@ -181,6 +193,8 @@ class CorruptionCheck:
         """The latest round that this member was asked in."""
         self._has_answered = False
         """Its digest in that round is of the present state, and no verdict has come."""
+        self._latest: Digest | None = None
+        """This member's digest in that round."""
         self._hashed_at = raft.now
         self._pause = 0.0
         """Seconds from one digest to the next, by what the latest has cost."""
@@ -190,6 +204,7 @@ class CorruptionCheck:
         # As a leader.
         self._round: _Round | None = None
         self._rounds = 0
+        self._recorded = b""
         self._repetitions = 0
         self._has_changed = False
         """A round is due for something that has happened since the latest one began."""
@@ -197,7 +212,12 @@ class CorruptionCheck:
     def comparison(self) -> Comparison:
         """Return the figures for ``Status``."""
         return Comparison(
-            self._agreed_index, self.corrupt_members, self.mismatch, self.repairs, self.problem
+            self._agreed_index,
+            self.corrupt_members,
+            self.mismatch,
+            self.repairs,
+            self.problem,
+            replay_differs=self._machine.replay.mismatch is not None,
         )
 
     def on_message(self, peer: NodeId, message: DigestMessage) -> None:
@@ -222,9 +242,11 @@ class CorruptionCheck:
 
     # --- the leader ------------------------------------------------------------------------------
 
-    def on_change(self, now: float) -> None:
+    def on_change(self, now: float, entries: Sequence[Entry] = ()) -> None:
         """Entries were applied, or other peers are connected."""
         if not self._has_changed and self._raft.leadership is not None:
+            if len(entries) == 1 and entries[0].data.startswith(RECORD_PREFIX):
+                return
             self._has_changed = True
             if self._round is None:
                 self.deadline = min(self.deadline, now + self._interval)
@@ -242,17 +264,23 @@ class CorruptionCheck:
             stored = 0 if raft.snapshot is None else len(raft.snapshot.data)
             self.deadline = self._hashed_at + max(self._pause, stored / _BYTES_PER_SECOND)
             if now >= self.deadline:
-                self._begin_round(now)
+                # No member has applied more than this, and later entries follow the request.
+                self._begin_round(now, raft.log.last_index)
 
-    def _begin_round(self, now: float) -> None:
+    def record_before_stop(self) -> bool:
+        """Record the latest changes if nobody else is here to do it. Return whether it tried."""
+        raft = self._raft
+        is_alone = not raft.configuration.replicas & raft.connected
+        if is_due := self.deadline < inf and is_alone and raft.leadership is not None:
+            self._begin_round(self._clock(), raft.applied_index)
+        return is_due
+
+    def _begin_round(self, now: float, index: Index) -> None:
         raft = self._raft
         self.deadline, self._has_changed = inf, False
         asked = (raft.configuration.replicas & raft.connected) | {raft.node_id}
-        if len(asked) == 1 and not self.corrupt_members:
-            return
         self._rounds += 1
-        # No member has applied more than this, and later entries travel behind the request.
-        request = DigestRequest(raft.term, self._rounds, raft.log.last_index)
+        request = DigestRequest(raft.term, self._rounds, index)
         self.deadline = now + 2 * self._interval + self._pause / 10
         self._round = _Round(request, asked)
         for member in sorted(asked - {raft.node_id}):
@@ -286,6 +314,11 @@ class CorruptionCheck:
         for member, reply in sorted(replies.items()):
             right = tuple(judged[reply.layout][0]) if reply.digest else ()
             self._send(member, DigestVerdict(term, number, right, corrupt, agreed))
+        if not corrupt and (own := replies.get(raft.node_id)) is not None:
+            # A leader that the other voters could still outvote must not bind them.
+            agreeing = programs[own.layout] if own.digest else replies
+            if not voters or 2 * len(voters & agreeing.keys()) > len(voters):
+                self._record(ended.request.index)
         # A member that still warns gets another verdict, because this one may get lost.
         warns = corrupt or any(reply.warns for reply in replies.values())
         is_settled = len(replies) == len(ended.asked) and not warns
@@ -295,6 +328,13 @@ class CorruptionCheck:
             self.deadline = self._clock() + self._interval
         else:
             self.deadline = inf if is_settled else self._clock() + wait
+
+    def _record(self, index: Index) -> None:
+        digest, machine = self._latest, self._machine
+        is_needed = machine.replay.is_enabled and machine.sessions.command_count
+        if is_needed and digest is not None and digest.value != self._recorded:
+            self._recorded = digest.value
+            self._put(Proposed(0, encode_record(index, digest)))
 
     # --- every member ----------------------------------------------------------------------------
 
@@ -313,29 +353,30 @@ class CorruptionCheck:
         self.stop_at = 0
         if request is None or request.leader_term != raft.term or raft.leader is None:
             return
-        layout, digest = self._digest()
+        digest = self._latest = self._digest()
+        layout, value = (digest.layout, digest.value) if digest and digest.has_state else (b"", b"")
         self._has_answered = True
-        warns = bool(self.corrupt_members)
-        reply = DigestReply(*_name(request), layout, digest, self._agreed_index, warns)
+        warns = bool(self.corrupt_members or self._machine.replay.mismatch)
+        reply = DigestReply(*_name(request), layout, value, self._agreed_index, warns)
         self._send(raft.leader, reply)
 
-    def _digest(self) -> tuple[bytes, bytes]:
+    def _digest(self) -> Digest | None:
         machine = self._machine
         # What a newer program adds is not in use yet, and a snapshot of an older one lacks it.
         is_ahead = machine.version < machine.supported_version
-        if machine.problem is not None or is_ahead or not is_compared(machine.program.state):
-            return b"", b""
+        if machine.problem is not None or is_ahead:
+            return None
         started, size = self._clock(), 0
         try:
             digest = machine.digest()
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             self._report(f"the state has no digest: {type(error).__name__}: {error}")
-            return b"", b""
+            return None
         else:
             size = digest.size
-            if self.refusal is None:
+            if self.refusal is None and digest.has_state:
                 self.problem = None
-            return digest.layout, digest.value
+            return digest
         finally:
             self._hashed_at = self._clock()
             seconds = self._hashed_at - started
@@ -353,9 +394,13 @@ class CorruptionCheck:
         if request is None or _name(verdict) != _name(request) or not self._has_answered:
             return
         self._has_answered = False
-        corrupt = verdict.corrupt
+        corrupt, replay, leader = verdict.corrupt, self._machine.replay, self._raft.leader
+        if replay.mismatch is not None and leader is not None and leader not in corrupt:
+            self._fetch((leader,), verdict.round)
         if own in verdict.right:
             self.refusal = None
+            if leader in verdict.right:
+                replay.verified_index = request.index
             if len(verdict.right) > 1:
                 self._agreed_index = request.index
         elif self.refusal is not None and own not in corrupt:
@@ -378,7 +423,7 @@ class CorruptionCheck:
                 "read at another member, or when this one has taken the cluster's state"
             )
             self._on_corrupt(self.refusal)
-            self._fetch(verdict)
+            self._fetch(verdict.right, verdict.round)
 
     def _report(self, problem: str) -> None:
         if problem != self.problem:
@@ -387,10 +432,10 @@ class CorruptionCheck:
 
     # --- the repair ------------------------------------------------------------------------------
 
-    def _fetch(self, verdict: DigestVerdict) -> None:
+    def _fetch(self, right: Sequence[NodeId], number: int) -> None:
         """Ask for the cluster's state, ever more rarely if this member differs again and again."""
         raft, now = self._raft, self._clock()
-        sources = [member for member in verdict.right if member in raft.connected]
+        sources = [member for member in right if member in raft.connected]
         waited = (now - self._repaired_at) / self._interval
         if waited > 2 ** (_MAX_REPAIR_DOUBLINGS + 1):
             self._attempts = 0
@@ -399,7 +444,7 @@ class CorruptionCheck:
             return
         self.is_repairing = True
         self._copies.fetch(
-            sources[verdict.round % len(sources)],
+            sources[number % len(sources)],
             raft.rng.getrandbits(47),
             newer_than=0 if raft.snapshot is None else raft.snapshot.index - 1,
             timeout=raft.config.propose_timeout,
@@ -418,11 +463,19 @@ class CorruptionCheck:
         :raises UnsupportedVersion: the state is lost, since it cannot restore its own snapshot
         """
         raft, machine, copy, mismatch = self._raft, self._machine, self.copy, self.mismatch
-        if copy is None or (copy.index > raft.applied_index and machine.problem is None):
+        if (replayed := machine.replay.mismatch) is None:
+            is_needed = self.refusal is not None and machine.problem is None
+            reached = raft.applied_index
+        else:
+            mismatch = Mismatch((raft.node_id,), *replayed)
+            # Only a copy from behind the record is known to have passed it.
+            is_needed = copy is not None and copy.index >= machine.stuck_entry
+            reached = min(raft.commit_index, raft.pending_writes.durable_index)
+        if copy is None or (is_needed and copy.index > reached):
             return False
         self.copy, self.is_repairing = None, False
         is_compacted = raft.snapshot is not None and raft.snapshot.index > copy.index
-        if self.refusal is None or mismatch is None or machine.problem or is_compacted:
+        if not is_needed or mismatch is None or is_compacted:
             return False
         self._repaired_at = self._clock()
         self._attempts += 1
@@ -444,6 +497,9 @@ class CorruptionCheck:
             machine.quota_bytes = quota
             self._report(f"it cannot take the cluster's state: {error}")
             return False
+        if replayed is not None:
+            self.mismatch = mismatch
+            self._put(SnapshotTaken(copy.index, copy.data, is_copy=True))
         self.repairs += 1
         self.refusal = self.problem = None
         self.corrupt_members = tuple(each for each in self.corrupt_members if each != raft.node_id)

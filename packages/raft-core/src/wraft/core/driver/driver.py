@@ -209,6 +209,7 @@ class Driver:
             machine,
             self.state_copies,
             transmit=self._outbox.transmit_direct,
+            put=self._enqueue,
             clock=clock,
             on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
         )
@@ -449,6 +450,8 @@ class Driver:
         index. Otherwise use ``transfer_leadership``.
         """
         was_leader = self.raft.role is Role.LEADER
+        if self.problem is None and not self._pumping and self.corruption.record_before_stop():
+            self._pump()
         self.put(StepDown())
         return was_leader and self.raft.role is not Role.LEADER
 
@@ -771,7 +774,7 @@ class Driver:
                 out = replace(out, install=None, apply=out.apply[count:])
             corruption.stop_at = 0
         self._apply_part(out)
-        corruption.on_change(self._now)
+        corruption.on_change(self._now, out.apply)
 
     def _apply_part(self, out: Output) -> None:
         had_failed = self._machine.problem is not None

@@ -21,7 +21,7 @@ from wraft.core.errors import OperationRefused, UnsupportedVersion
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait, latest_configuration
-from wraft.core.state_machine.sessions import decode_session_commands
+from wraft.core.state_machine.sessions import RECORD_PREFIX, decode_session_commands
 from wraft.core.types import (
     COMMAND,
     CONFIGURATION,
@@ -186,7 +186,8 @@ async def force_new_cluster(
         apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, also if they are proposed again. One without commands drops the
-        timers that were due. Later entries are applied
+        timers that were due. Later entries are applied. After a ``ReplayMismatch``, this accepts
+        the state that the survivor's program replays
     :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
     :param by: who asks, as for ``Admin``
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
@@ -255,9 +256,18 @@ def _plan(
 
 
 def _without(restored: Restored, skip: Collection[Index]) -> list[Entry]:
-    """Return the log from the first entry to skip on, with these entries skipped."""
+    """Return the log from the first changed entry on, with these entries skipped.
+
+    All records of digests go, too: the state is now whatever the survivor's program replays.
+    """
+    if not skip:
+        return []
     skipped = {index: _skipped(_entry_to_skip(restored, index)) for index in skip}
-    rest = restored.entries[min(skip) - restored.base_index - 1 :] if skip else ()
+    applied = 0 if restored.snapshot is None else restored.snapshot.index
+    for entry in restored.entries:
+        if entry.index > applied and entry.data.startswith(RECORD_PREFIX):
+            skipped[entry.index] = replace(entry, kind=NOOP, data=b"")
+    rest = restored.entries[min(skipped) - restored.base_index - 1 :]
     return [skipped.get(entry.index, entry) for entry in rest]
 
 

@@ -6,12 +6,13 @@ int. Every NaN is the same, because processors make different ones. The order of
 although ``==`` ignores it: commands and views see it, and snapshots keep it.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import fields, is_dataclass
 from functools import cache
 from hashlib import sha256
+from itertools import chain
 from operator import attrgetter
-from typing import Any, Final
+from typing import Any, Final, get_origin
 
 import msgspec
 from msgspec import Struct, inspect
@@ -27,6 +28,8 @@ _EXACT: Final = frozenset({str, int, bool, bytes, type(None)})
 """Equal values of these types have equal bytes."""
 _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
+_MAX_PATH: Final = 6
+"""Deeper values are not split by their fields, or a tree would have a column for each node."""
 
 
 class Digest(Struct, frozen=True):
@@ -37,6 +40,13 @@ class Digest(Struct, frozen=True):
     value: bytes
     size: int
     """How many bytes were hashed."""
+    parts: dict[str, bytes]
+    """A hash of each field, also inside lists and dicts. Two programs can compare the parts that
+    they both have, whatever their layouts. The first word of a name is the field of the State."""
+    has_state: bool
+    """False: it covers only the timers and counters (``is_compared``)."""
+    failed_count: int
+    """How many commands have failed. It is no part of ``value``."""
 
 
 def is_compared(state: object) -> bool:
@@ -45,22 +55,61 @@ def is_compared(state: object) -> bool:
 
 
 def digest_of(
-    state: object, *, version: int = 0, commands: Any = None, beside: object = None
+    state: object,
+    *,
+    version: int = 0,
+    commands: Any = None,
+    beside: object = None,
+    timers: Sequence[object] = (),
+    failed_count: int = 0,
 ) -> Digest:
     """Return the digest of a State. It raises what ``compared`` raises, and what msgspec does.
 
     :param version: the latest version of the state that this program can apply
     :param commands: the type of its commands
     :param beside: what else all members must have alike
+    :param timers: the commands of its timers
     """
     kind: Any = type(state)
-    layout: list[object] = [version, sorted(_names_in(commands))]
-    value = None
-    if is_compared(state):
-        layout.append(sorted(_names_in(kind)))
-        value = state.compared() if isinstance(state, ComparedState) else state
-    data = _encode([_canonical(beside), _canonical(value)])
-    return Digest(_hash(_encode(layout)), _hash(data), len(data))
+    fields_layout, commands_layout = f"{version} {_layout(kind)}", _layout(commands)
+    columns: dict[str, Sequence[Any]] = {"timers and counters": [beside]}
+    if timers:
+        columns[f"timers {commands_layout}"] = timers
+    if isinstance(state, ComparedState):
+        columns[f"compared() {fields_layout}"] = [state.compared()]
+    elif is_compared(state):
+        columns.update(_columns([state], _type_info(kind)))
+    encoded = {name: _encode(_each(items)) for name, items in columns.items()}
+    parts = {name: _hash(data) for name, data in encoded.items()}
+    layout = _hash(_encode([fields_layout, commands_layout]))
+    size = sum(map(len, encoded.values()))
+    return Digest(layout, _hash(_encode(parts)), size, parts, is_compared(state), failed_count)
+
+
+def _columns(
+    items: Sequence[Any], kind: inspect.Type, *path: str
+) -> Iterator[tuple[str, Sequence[Any]]]:
+    """Split values of one type by their fields. A column's name has its path and its type."""
+    classes = set(map(type, items)) if len(path) < _MAX_PATH else set()
+
+    def all_are(expected: Any) -> bool:
+        return bool(classes) and all(issubclass(each, expected) for each in classes)
+
+    if isinstance(kind, inspect.StructType | inspect.DataclassType) and all_are(
+        get_origin(kind.cls) or kind.cls
+    ):
+        for field in kind.fields:
+            column = list(map(attrgetter(field.name), items))
+            yield from _columns(column, field.type, *path, field.encode_name)
+    elif isinstance(kind, inspect.DictType) and all_are(dict):
+        yield " ".join((*path, "{keys}", _describe(kind.key_type))), list(map(list, items))
+        values = [value for item in items for value in item.values()]
+        yield from _columns(values, kind.value_type, *path, "{values}")
+    elif isinstance(kind, inspect.ListType | inspect.VarTupleType) and all_are(list | tuple):
+        yield " ".join((*path, "[lengths]")), list(map(len, items))
+        yield from _columns(list(chain.from_iterable(items)), kind.item_type, *path, "[items]")
+    elif items:
+        yield " ".join((*path, _describe(kind))), items
 
 
 def _hash(data: bytes) -> bytes:
@@ -106,14 +155,27 @@ def _each(items: Sequence[Any]) -> object:
 
 
 @cache
-def _names_in(kind: Any) -> frozenset[str]:
-    """Describe each class in this type, but not by its name: a module may be ``__main__``."""
-    return frozenset(
+def _type_info(kind: Any) -> inspect.Type:
+    try:
+        return inspect.type_info(kind)
+    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
+        return inspect.AnyType()
+
+
+@cache
+def _layout(kind: Any) -> str:
+    return _describe(_type_info(kind))
+
+
+def _describe(kind: inspect.Type) -> str:
+    """Describe a type with each class in it, but not by its name: a module may be ``__main__``."""
+    classes = {
         " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
         + f" {getattr(node, 'tag', None)}"
         for node in types_in(kind)
         if hasattr(node, "fields")
-    )
+    }
+    return ";".join((_kinds(kind), *sorted(classes)))
 
 
 def _kinds(node: inspect.Type) -> str:
@@ -123,10 +185,7 @@ def _kinds(node: inspect.Type) -> str:
 
 def types_in(kind: Any) -> list[inspect.Type]:
     """Return this type and all types within it, at any depth."""
-    try:
-        waiting = [inspect.type_info(kind)]
-    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
-        return [inspect.AnyType()]
+    waiting = [kind if isinstance(kind, inspect.Type) else _type_info(kind)]
     found: dict[int, inspect.Type] = {}
     while waiting:
         node = waiting.pop()

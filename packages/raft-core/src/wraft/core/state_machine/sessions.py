@@ -106,6 +106,9 @@ _decoder = MsgpackDecoder(SessionCommands)
 NO_COMMANDS: Final = _encode(SessionCommands("", 0, 0, ()))
 """The data of an entry that only brings its time, so that timers run."""
 
+RECORD_PREFIX: Final = _encode(("", 0, 0, (), 0, "", None))[:-1]
+"""Begins an entry without commands whose one further item is a ``replay.Record``."""
+
 
 def encode_session_commands(commands: SessionCommands) -> bytes:
     """Encode the data of a COMMAND entry."""
@@ -135,6 +138,8 @@ class Sessions(Struct):
     max_clients: int = MAX_CLIENTS
     result_bytes: int = 0
     """The size of all stored results."""
+    failed_count: int = 0
+    """How many commands and timers have raised an exception."""
 
     def find_outcomes(self, batch: SessionCommands) -> dict[int, Outcome]:
         """Return the outcomes of those commands that were applied before, by sequence number.

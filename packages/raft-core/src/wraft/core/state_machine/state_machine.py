@@ -33,10 +33,12 @@ from wraft.core.state_machine.introspection import (
     types_of_apply,
 )
 from wraft.core.state_machine.releases import releases_of
+from wraft.core.state_machine.replay import ReplayCheck
 from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
     MAX_RESULT_BYTES,
+    RECORD_PREFIX,
     Outcome,
     SessionCommands,
     Sessions,
@@ -166,6 +168,7 @@ class StateMachine(Generic[Command, Result]):
         self.release: Release | None = None
         """The release that the log has named last; None in a cluster without releases."""
         self.encode_command: Callable[[Command], bytes] = self.own.encode_command
+        self.replay = ReplayCheck(self.digest, is_enabled=not self.releases.is_draft)
         self.sessions = Sessions(max_clients=max_clients)
         self.timeline = Timeline()
         self.app = app_name_of(state)
@@ -261,6 +264,8 @@ class StateMachine(Generic[Command, Result]):
             member, or ``apply`` raised what is no ``Exception``, as ``sys.exit`` does
         """
         batch = decode_session_commands(data)
+        if not batch.commands and data.startswith(RECORD_PREFIX):
+            return "", 0, []  # It changes nothing, or it would call for another record.
         timeline = self.timeline
         timeline.now = max(timeline.now, time)
         known = self.sessions.find_outcomes(batch)
@@ -304,15 +309,14 @@ class StateMachine(Generic[Command, Result]):
         """Return the digest of all that members must have alike. See ``digest_of``."""
         # Not the stored results: they are encoded, with sets in any order and Python's messages.
         sessions, timeline = self.sessions, self.timeline
-        timers = {
-            number: (timer.when, self.commands_to_apply((timer.command,))[0])
-            for number, timer in timeline.timers.items()
-        }
+        timers = {number: timer.when for number, timer in timeline.timers.items()}
         return digest_of(
             self.program.state,
             version=self.supported_version,
             commands=self.program.command_type,
             beside=(sessions.command_count, timeline.now, timeline.next_timer, timers),
+            timers=self.commands_to_apply([timer.command for timer in timeline.timers.values()]),
+            failed_count=sessions.failed_count,
         )
 
     def use_version(self, version: int) -> None:
@@ -522,6 +526,7 @@ class StateMachine(Generic[Command, Result]):
                 name = f"{type(error).__module__}.{name}"
             if self.on_failed is not None:
                 self.on_failed(error)
+        self.sessions.failed_count += 1
         message = f"{name}: {text}"[:MAX_ERROR_CHARACTERS]
         return Outcome(FAILED, message.encode(errors="backslashreplace"))
 

@@ -439,7 +439,18 @@ class SimulatedCluster:
         self._count(raft, inputs, output)
         self.check(self.invariants.stepped, raft, output)
 
+    def _check_replay(self, name: NodeId) -> None:
+        driver = self.members[name].driver
+        if driver is not None and driver.corruption.comparison().replay_differs:
+            self.counts["replay differed"] += 1
+            self.invariants.state_machine_safety.stopped_applying(name, driver.raft.applied_index)
+            if not self.counts["corrupted"]:
+                violation = InvariantViolated("no false alarm", f"{name}: {driver.state_problem}")
+                self.violation = self.violation or violation
+
     def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
+        if not raft.versions.can_apply and ApplyFailed in map(type, inputs):
+            self._check_replay(raft.node_id)
         if self.profile.update_every:
             self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
             if raft.role is Role.LEADER and not raft.versions.can_apply:

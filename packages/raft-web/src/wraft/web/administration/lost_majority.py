@@ -216,13 +216,19 @@ def new_cluster_question(status: Status) -> Question:
 
 
 def _skip_question(status: Status) -> Question:
+    if status.comparison.replay_differs:
+        title, confirm = "Use the data as this page reads it?", "Use it anyway"
+        effect = "Items may be missing or different, and deleted ones may be back. This is final."
+    else:
+        title, confirm = "Go on without this change?", "Drop the change"
+        effect = f"Change number {status.stuck_entry} is dropped, with any that were sent with it."
     lines = (
-        f"Change number {status.stuck_entry} is dropped, with any that were sent with it.",
+        effect,
         "The other devices ask to join this one again, and then send the changes that wait there.",
         *_losses(status),
         "Do this on one device only.",
     )
-    return Question("Go on without this change?", lines, confirm="Drop the change", cancel="Wait")
+    return Question(title, lines, confirm=confirm, cancel="Wait")
 
 
 def _why(status: Status) -> str:

@@ -145,7 +145,10 @@ class AdministrationPanel:
     def banners(self, status: Status) -> h.Child:
         """Return the banners that ask for a decision, or warn of a full storage."""
         document, lost = self._document, None
-        if self.majority.asks and status.stuck_entry:
+        if self.majority.asks and status.comparison.replay_differs:
+            options = button("Use it anyway…", "stuck-options", self._ask_to_force)
+            lost = banner("stuck", "If the app will not be corrected:", options)
+        elif self.majority.asks and status.stuck_entry:
             options = button("Go on without it…", "stuck-options", self.show_offer)
             lost = banner("stuck", "If reloading does not help, you can drop that change.", options)
         elif self.majority.asks:
@@ -200,7 +203,7 @@ class AdministrationPanel:
             h.dl(row.view() for row in rows if row.name not in _STORAGE_ROWS),
         )
         return h.div(
-            self.majority.offers and self._offer(status),
+            self.majority.offers and not status.comparison.replay_differs and self._offer(status),
             h.div(for_everybody, for_experts, class_="columns"),
             id="raft-panel",
             class_="panel",

@@ -92,6 +92,11 @@ SENTENCES: Final = (
         Saving(Level.HALTED, "This device has stopped.", "It saves no more changes."),
     ),
     Row(
+        "the replay differs",
+        lambda now: now.status.comparison.replay_differs,
+        Saving(Level.HALTED, "The data cannot be shown.", "The app has an error."),
+    ),
+    Row(
         "cannot apply the log",
         lambda now: now.status.state_problem is not None,
         Saving(Level.HALTED, "This page is out of date.", "Reload it."),
@@ -302,6 +307,8 @@ def outdated_notice(status: Status) -> str:
     """What to do if this window does not understand newer data; "" if it does."""
     if status.state_problem is None:
         return ""
+    if status.comparison.replay_differs:
+        return f"For the app's developer: {status.state_problem}."
     if status.stuck_entry:
         return (
             "This page cannot carry out one of the changes. What you see is out of date. Reload "
@@ -310,6 +317,14 @@ def outdated_notice(status: Status) -> str:
     return (
         "This is an older version of this page, which does not understand the newest changes. "
         "What you see is out of date. Reload the page. Nothing is lost."
+    )
+
+
+def replay_notice(noun: str) -> str:
+    """What a page says instead of showing a state that was never acknowledged."""
+    return (
+        f"This page reads the {noun} differently from how it was saved, so it cannot show it. "
+        "Nothing is lost. Tell whoever made the app, and reload when they have corrected it."
     )
 
 

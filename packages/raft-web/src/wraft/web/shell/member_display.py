@@ -17,6 +17,7 @@ from wraft.web.notices.saving import (
     describe_saving,
     mismatch_notice,
     outdated_notice,
+    replay_notice,
     stopped_notice,
 )
 from wraft.web.page.messages import banner, button, error_text, line
@@ -69,6 +70,8 @@ class MemberDisplay:
         self._saving: Saving | None = None
         """What the bar says."""
         self._saved_title = ""
+        self._is_wrong = False
+        """Whether the app is hidden because its state differs from the one that was saved."""
 
     def open(self, *, is_new: bool) -> None:
         """Show the member.
@@ -85,9 +88,12 @@ class MemberDisplay:
         self._choose_screen()
         document.show("bar", self._view)
         if document.app is None:
-            noun, start = document.settings.noun, self.panel.start_empty
-            document.show("opening", lambda: self._opening().view(noun, start))
-            document.show_screen("opening")
+            self._show_opening()
+
+    def _show_opening(self) -> None:
+        noun, start = self.document.settings.noun, self.panel.start_empty
+        self.document.show("opening", lambda: self._opening().view(noun, start))
+        self.document.show_screen("opening")
 
     def close(self) -> None:
         """Draw nothing any more: the member stops."""
@@ -118,6 +124,8 @@ class MemberDisplay:
         if status.closed:
             self.invitation.close()
         self.new_link.on_status(status)
+        if status.comparison.replay_differs != self._is_wrong:
+            asyncio.get_running_loop().call_soon(self._choose_screen)
         self.document.redraw()
         self._on_state()
 
@@ -133,8 +141,13 @@ class MemberDisplay:
 
     def _choose_screen(self) -> None:
         """Show the app once there is data to show."""
-        document = self.document
-        if document.app is None and (self._borrowed is None or self.room.borrowed is not None):
+        document, was_wrong = self.document, self._is_wrong
+        self._is_wrong = self.node.status().comparison.replay_differs
+        if self._is_wrong:
+            self._show_opening()
+        elif was_wrong and document.app is not None:
+            document.show_screen("running")
+        elif document.app is None and (self._borrowed is None or self.room.borrowed is not None):
             known = self.store.find_bookmark()  # It keeps the title that it had before.
             self._save_bookmark(document.settings.title if known is None else known.title)
             document.show_app(self.page, self.room)
@@ -178,6 +191,9 @@ class MemberDisplay:
 
     def _save_file(self) -> None:
         """Save what the user sees: also pending changes, perhaps because the storage is full."""
+        if self._is_wrong:
+            self.document.messages.show(replay_notice(self.document.settings.noun))
+            return
         try:
             text = encode_file(self.store.app, self.room.optimistic_state)
         except Exception as error:  # noqa: BLE001  (the app's code)
@@ -193,7 +209,7 @@ class MemberDisplay:
 
     def sentences(self) -> tuple[str, str]:
         """Return where the data is saved, and the worst problem or "", for a page to show."""
-        if self.document.app is None:
+        if self.document.app is None or self._is_wrong:
             return "", self._opening().sentence
         status, noun = self.node.status(), self.document.settings.noun
         saving = self._describe_saving(status)
@@ -227,6 +243,8 @@ class MemberDisplay:
 
     def _opening(self) -> Opening:
         status, introducer = self.node.status(), str(self.transport.introducer_state)
+        if self._is_wrong:
+            return Opening(replay_notice(self.document.settings.noun), may_last=True)
         if notice := self.new_link.notice(status):
             return Opening(notice, may_last=True)
         problem = self._connection_problem()
@@ -249,7 +267,7 @@ class MemberDisplay:
         """Return the bar at the lower edge, and the dialogs that it opens."""
         status, problem = self.node.status(), self._connection_problem()
         # Without the app there is nothing to say about its data, unless this device has stopped.
-        if self.document.app is None and status.problem is None:
+        if self.document.app is None and status.problem is None and not self._is_wrong:
             return None
         facts = status_rows(status, self.room.internals, self.transport)
         bar = h.section(
@@ -281,7 +299,7 @@ class MemberDisplay:
         return (
             line("problem", notice, "banner halted", "alert"),
             connection,
-            is_alone and self.new_link.can_make(status) and old_link,
+            is_alone and not self._is_wrong and self.new_link.can_make(status) and old_link,
             self.panel.banners(status),
             self.new_link.banners(status, has_app=self.document.app is not None),
             self.keeping is not None and self._keeper_banner(status, self.keeping),

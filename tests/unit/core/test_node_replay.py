@@ -1,0 +1,354 @@
+"""A replay that does not reproduce the acknowledged state is reported, and changes nothing."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager
+from copy import deepcopy
+from functools import partial
+from typing import Any, ClassVar
+
+import pytest
+from msgspec import Struct
+
+from tests.unit.core.cluster import QUICK
+from tests.unit.core.test_keepers import People
+from tests.waiting import eventually
+from wraft.core import (
+    Config,
+    Context,
+    CorruptState,
+    Node,
+    RaftError,
+    Refused,
+    ReplayMismatch,
+    StateFailed,
+    Stopped,
+    Viewer,
+    command,
+)
+from wraft.core.journal.forcing import force_new_cluster
+from wraft.core.journal.records import restore
+from wraft.core.memory import MemoryStorage
+from wraft.core.state_machine.releases import releases_of
+from wraft.core.state_machine.sessions import RECORD_PREFIX
+from wraft.core.types import Entry
+
+RECORDED = 2 * QUICK.compare_interval
+"""Seconds after which a change has its record."""
+
+
+class Expense(Struct):
+    title: str
+
+
+class Expenses(Struct):
+    app_name: ClassVar[str] = "expenses"
+    items: dict[int, Expense] = {}
+    count: int = 0
+
+    @command
+    def save(self, context: Context, title: str, year: int) -> None:
+        self.add(title, year)
+
+    @command
+    def delete(self, context: Context, number: int) -> None:
+        del self.items[number]
+
+    def add(self, title: str, year: int) -> None:
+        self.count += 1
+        self.items[self.count] = Expense(title)
+
+
+def validate(year: int) -> None:
+    if year < 2000:
+        raise Refused("Check the year.")
+
+
+class Validating(Expenses):
+    def add(self, title: str, year: int) -> None:
+        validate(year)
+        super().add(title, year)
+
+
+class DatedExpense(Expense):
+    year: int = 0
+
+
+class Extended(Expenses):
+    """It keeps the old rules, and adds a version, a command, and a field at each depth."""
+
+    state_version: ClassVar[int] = 1
+    items: dict[int, DatedExpense] = {}  # type: ignore[assignment]  # the next version
+    years: set[int] = set()
+
+    @command(since=1)
+    def clear(self, context: Context) -> None:
+        self.items.clear()
+
+    def add(self, title: str, year: int) -> None:
+        self.count += 1
+        self.items[self.count] = DatedExpense(title, year)
+        self.years.add(year)
+
+
+class ExtendedAndShouting(Extended):
+    """No command fails that did not before."""
+
+    def add(self, title: str, year: int) -> None:
+        super().add(title.upper(), year)
+
+
+class Renamed(Struct):
+    """A correct update that keeps no field."""
+
+    app_name: ClassVar[str] = "expenses"
+    state_version: ClassVar[int] = 1
+    titles: dict[int, str] = {}
+    count: float = 0.5
+
+    @command
+    def save(self, context: Context, title: str, year: int) -> None:
+        self.count += 1
+        self.titles[int(self.count)] = title
+
+    @command
+    def delete(self, context: Context, number: int) -> None:
+        del self.titles[number]
+
+
+class RenamedAndValidating(Renamed):
+    @command
+    def save(self, context: Context, title: str, year: int) -> None:
+        validate(year)
+        super().save(context, title, year)
+
+
+class Site(People):
+    """Members with any program."""
+
+    def __init__(self) -> None:
+        super().__init__(QUICK)
+        self.kept: list[CorruptState] = []
+        self.log: Sequence[Entry] = ()
+        """Set by ``write``. From then on members take a snapshot when they stop."""
+
+    @asynccontextmanager
+    async def run(self, state: Any, name: str = "ann") -> AsyncIterator[Node[Any, Any]]:
+        storage = self.storages.setdefault(name, MemoryStorage())
+        async with Node(
+            state,
+            node_id=name,
+            storage=storage,
+            transport=self.network.transport(),
+            config=self.config,
+            bootstrap=name == "ann",
+            keep_corrupt=self.kept.append,
+            snapshot_on_exit=bool(self.log),
+        ) as node:
+            yield node
+
+    async def write(self, *, keepers: int = 0, crashes: bool = True) -> None:
+        async with self.run(Expenses()) as ann:
+            if keepers:
+                await self.keep(ann, keepers)
+            await write(ann)
+            if crashes:
+                await asyncio.sleep(RECORDED)
+                ann.halt(Stopped("killed"))
+        self.log = (await self.stored()).entries
+
+    async def stored(self, name: str = "ann") -> Any:
+        return restore(await deepcopy(self.storages[name]).load(), name)
+
+
+async def write(node: Node[Any, Any]) -> None:
+    for title, year in ("Typo", 26), ("Wrong", 2026), ("Hotel", 2026):
+        await node.propose(Expenses.save(title, year))
+    await node.propose(Expenses.delete(2))
+
+
+async def titles(node: Node[Any, Any]) -> list[str]:
+    return await node.read(lambda state: [item.title for item in state.items.values()])
+
+
+async def mismatch(node: Node[Any, Any]) -> str:
+    await eventually(lambda: node.status().comparison.replay_differs)
+    return str(node.status().state_problem)
+
+
+@pytest.mark.parametrize("crashes", [False, True])
+@pytest.mark.parametrize("keepers", [0, 1])
+async def test_a_replay_that_differs_leaves_the_stored_data_alone(
+    keepers: int, crashes: bool
+) -> None:
+    site = Site()
+    await site.write(keepers=keepers, crashes=crashes)
+    for name in ("ann", "newcomer")[: 1 + keepers]:
+        async with site.run(Validating(), name) as node:
+            problem = await mismatch(node)
+            assert f"replaying entries 1 to {len(site.log) - 1} does not reproduce" in problem
+            assert "start the program that wrote it" in problem
+            with pytest.raises(StateFailed):
+                await titles(node)
+            with pytest.raises(StateFailed):
+                node.admin.take_snapshot()
+            with pytest.raises(RaftError):
+                await node.propose(Expenses.delete(9), timeout=5)
+        assert (await site.stored(name)).snapshot is None
+    assert all(len([*one.storage.entries_from(1)]) >= len(site.log) for one in site.keepers)
+    for name in site.storages:
+        async with site.run(Expenses(), name) as node:
+            assert await titles(node) == ["Typo", "Hotel"]
+
+
+@pytest.mark.parametrize(
+    "program, difference",
+    [
+        (Expenses, ""),
+        (Extended, ""),
+        (Renamed, ""),
+        (Validating, "count, items"),
+        (ExtendedAndShouting, "items"),
+        (RenamedAndValidating, "which commands failed"),
+    ],
+)
+async def test_a_changed_rule_is_found_whatever_else_has_changed(
+    program: Callable[[], Any], difference: str
+) -> None:
+    site = Site()
+    await site.write()
+    viewer = Viewer(program())
+    viewer.apply(site.log)
+    async with site.run(program()) as node:
+        if difference:
+            assert f"(it differs in: {difference})" in await mismatch(node)
+            assert isinstance(viewer.problem, ReplayMismatch)
+        else:
+            await node.read(lambda _: None)
+            assert (viewer.problem, viewer.index) == (None, len(site.log))
+
+
+async def test_a_command_may_stop_failing_if_the_state_stays_the_same() -> None:
+    class Lenient(Expenses):
+        @command
+        def delete(self, context: Context, number: int) -> None:
+            self.items.pop(number, None)
+
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await ann.propose_many([Expenses.save("Hotel", 2026), Expenses.delete(9)])
+    async with site.run(Lenient()) as ann:
+        assert await titles(ann) == ["Hotel"]
+
+
+async def test_a_state_that_is_not_compared_is_checked_by_its_failures() -> None:
+    class Own(Expenses):
+        def snapshot(self) -> bytes:
+            return b""
+
+        def restore(self, data: bytes) -> None:
+            """This test needs no earlier state."""
+
+    class ValidatingOwn(Own, Validating):
+        pass
+
+    site = Site()
+    async with site.run(Own()) as ann:
+        await write(ann)
+    async with site.run(ValidatingOwn()) as ann:
+        assert "which commands failed" in await mismatch(ann)
+
+
+async def test_a_crash_under_constant_load_names_the_entries_since_the_last_good_record() -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await ann.propose(Expenses.save("Tea", 2026))
+        storage = site.storages["ann"]
+        append, loop = storage.append, asyncio.get_running_loop()
+
+        def slowly(record: bytes, done: Callable[[Exception | None], None], *, sync: bool) -> None:
+            append(record, partial(loop.call_later, 0.25, done), sync=sync)  # type: ignore[arg-type]  # its result is ignored
+
+        storage.append = slowly  # type: ignore[assignment]  # So some entry is always unapplied.
+        for number in range(100):
+            await asyncio.sleep(0.1)
+            ann.submit_many([Expenses.save("Tea", 26 if number == 50 else 2026)], lambda _: None)
+        ann.halt(Stopped("killed"))
+        del storage.append
+    log = (await site.stored()).entries
+    (typo,) = (entry.index for entry in log if b"year\x1a" in entry.data)
+    async with site.run(Validating()) as ann:
+        words = (await mismatch(ann)).split()
+    assert typo - 30 < int(words[2]) <= typo <= int(words[4]) < typo + 30
+
+
+@pytest.mark.parametrize("size, digests", [(1, 20), (300_000, 1)])
+async def test_a_replay_makes_few_digests(size: int, digests: int) -> None:
+    class Counted(Expenses):
+        calls: ClassVar[list[int]] = []
+
+        def compared(self) -> object:
+            self.calls.append(self.count)
+            return self.count, bytes(size)
+
+    site = Site()
+    site.config = Config(heartbeat_interval=1, election_timeout=2)
+    async with site.run(Counted()) as ann:
+        for _ in range(40):
+            await ann.propose(Expenses.save("Tea", 2026))
+            await asyncio.sleep(2 * RECORDED)
+    log = (await site.stored()).entries
+    assert sum(entry.data.startswith(RECORD_PREFIX) for entry in log) == 40
+    Counted.calls.clear()
+    Viewer(Counted()).apply(log)
+    assert (len(Counted.calls), Counted.calls[-1]) == (digests, 40)
+
+
+async def test_a_member_whose_replay_differs_takes_the_state_of_a_healthy_leader() -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await write(ann)
+        await asyncio.sleep(RECORDED)
+        async with site.run(Validating(), "ben") as ben:
+            await mismatch(ben)
+            await eventually(lambda: ben.status().state_problem is None)
+            assert await titles(ben) == ["Typo", "Hotel"]
+            reported = ben.status().comparison.mismatch
+            assert reported is not None
+            assert (reported.members, [copy.mismatch for copy in site.kept]) == (
+                ("ben",),
+                [reported],
+            )
+    async with site.run(Validating(), "ben") as ben:
+        assert (ben.state.items, ben.status().state_problem) == (ann.state.items, None)
+
+
+async def test_skipping_the_record_accepts_the_replayed_state() -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await write(ann)
+        await asyncio.sleep(RECORDED)
+        await ann.propose(Expenses.save("Train", 2026))
+    async with site.run(Validating()) as ann:
+        await mismatch(ann)
+        stuck = ann.status().stuck_entry
+    await force_new_cluster(
+        site.storages["ann"], "ann", others_are_gone_for_ever=True, skip=[stuck]
+    )
+    async with site.run(Validating()) as ann, site.run(Validating(), "ben") as ben:
+        assert await titles(ann) == await titles(ben) == ["Wrong", "Train"]
+        assert not site.kept
+
+
+async def test_a_draft_neither_checks_nor_records() -> None:
+    class Draft(Validating):
+        pass
+
+    releases_of(Draft).is_draft = True
+    site = Site()
+    await site.write()
+    async with site.run(Draft()) as ann:
+        assert await titles(ann) == ["Wrong"]
+        last = ann.status().last_log_index
+        await asyncio.sleep(RECORDED)
+        assert ann.status().last_log_index == last
