@@ -184,7 +184,7 @@ class SimulatedWorld:
         last_step = cluster.steps + _MAX_STEPS * patience
         while not reached():
             if cluster.schedule.next_time > deadline or cluster.steps > last_step:
-                if cluster.intact_quorum.is_lost:
+                if cluster.intact_quorum.is_lost or self.corruptions.prevent_any_leader():
                     raise ClusterStuck
                 raise InvariantViolated(
                     "progress", f"not reached within {_MAX_SECONDS:g} s without faults: {goal}"

@@ -249,6 +249,16 @@ class Corruptions(Actor):
         ledger.stain += rng.randrange(1, 1000)
         self._cluster.record("corrupted", name)
 
+    def prevent_any_leader(self) -> bool:
+        """Whether the replay of each member that could lead differs, so an operator must act."""
+        differs = [
+            driver.corruption.comparison().replay_differs
+            for name, member in self._cluster.members.items()
+            if (driver := member.driver) is not None
+            and (driver.raft.configuration.keepers or name in driver.raft.configuration.voters)
+        ]
+        return bool(differs) and all(differs)
+
     def are_repaired(self) -> bool:
         """Whether all members have the same state, and know it."""
         members = [member for member in self._cluster.members.values() if member.running]
