@@ -1,6 +1,6 @@
 """A replica that only reads: it is no member, and has neither Raft nor a storage."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable
 from typing import Any, Generic, TypeVar
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
@@ -64,7 +64,7 @@ class Viewer(Generic[S]):
             self.configuration = snapshot.configuration
         self._notify()
 
-    def apply(self, entries: Sequence[Entry]) -> None:
+    def apply(self, entries: Iterable[Entry]) -> None:
         """Apply those of these committed entries that follow ``index`` without a gap.
 
         An entry that it cannot apply sets ``problem``. With a problem it does nothing.
@@ -73,8 +73,9 @@ class Viewer(Generic[S]):
         if self.problem is not None:
             return
         try:
-            records = self._machine.replay.select(entries)
-            for entry in entries:
+            batch = tuple(entries)
+            records = self._machine.replay.select(batch)
+            for entry in batch:
                 if entry.index == self.index + 1:
                     if self.index in records:
                         self._machine.replay.check(records[self.index][1])
