@@ -67,6 +67,16 @@ def profile(
     context.close()
 
 
+@pytest.fixture
+def browser_with_workers(
+    browser_type: BrowserType, browser_type_launch_args: dict[str, Any]
+) -> Iterator[BrowserContext]:
+    """A new browser that runs service workers. `profile` does not."""
+    with browser_type.launch_persistent_context("", **browser_type_launch_args) as context:
+        context.set_default_timeout(TIMEOUT)
+        yield context
+
+
 def _refuse_script(*_: object, **__: object) -> NoReturn:
     raise RuntimeError("the script would run in the pages of all later tests: add it to a page")
 

@@ -1,144 +1,339 @@
-"""Three windows are reloaded one after the other to get a newer site, while all of them write."""
+"""An update of an app leaves its data as it was, and takes open tabs along in one step."""
 
 from __future__ import annotations
 
+import json
 import re
-import shutil
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import BrowserContext, expect
+from playwright.sync_api import BrowserContext, Route, expect
 
-from tests.browser.cluster.window import Window
-from tests.browser.site import Site, serve
-from tools.harness.introducer import IntroducerProcess
-from tools.harness.repository import ROOT
-from tools.harness.site import build_site
+from tests.browser.cluster.expenses import Device, Versions
+from tests.browser.cluster.test_keepers import Keeper
+from tests.browser.cluster.test_view_link import link_to_view
+from tests.browser.mixed.headless import Headless
+from tests.browser.processes import frozen
+from tests.browser.site import serve
+from tests.waiting import wait_until
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.timeout(600)  # The first test that needs a version builds it.
 
-TUTORIAL = ROOT / "docs/how_to/updates.md"
-TABLE = """
-[build-system]
-requires = ["hatchling"]
-build-backend = "hatchling.build"
-
-[project]
-name = "shop"
-version = "0.1.0"
-dependencies = ["msgspec", "wraft-web"]
-
-[tool.wraft]
-entry = "shop:ShopPage"
-title = "shop"
-durability = "disk"
-"""
-PAGE = '''
-from js import document
-from pyodide.ffi import create_proxy
+LIST = ("1 Typo", "3 Hotel")
+"""If version 2 replayed the log of version 1, the list would be "1 Wrong"."""
+COUNT_LOADS = "sessionStorage.loads = Number(sessionStorage.loads ?? 0) + 1"
+CHECK_NOW = "dispatchEvent(new Event('online'))"
 
 
-class ShopPage:
-    """Sells tea without a pause, and takes some back if somebody presses the button."""
+class Host:
+    """A static host. Each of its origins is a device."""
 
-    def make_state(self):
-        return Shop()
+    def __init__(self, world: World, link: Path) -> None:
+        self._world, self._link = world, link
+        self.deploy(1)
+        site = self.site = world.stack.enter_context(serve(link))
+        server = world.keeper.process
+        keepers = [server.page_keeper_url] if world.has_keeper else []
+        site.settings(introducer=server.page_url, keepers=keepers)
+        self.devices = [Device(world.context, origin, "expenses") for origin in site.origins]
 
-    def mount(self, member, root):
-        self.member = member
-        self.sold = self.failed = 0
-        self.texts = {}
-        for name in ("sold", "failed", "total"):
-            self.texts[name] = document.createElement("output")
-            self.texts[name].dataset.testid = name
-            root.append(self.texts[name])
-        if "TakeBack" in globals():
-            button = document.createElement("button")
-            button.dataset.testid = "take-back"
-            button.textContent = "take back"
-            press = create_proxy(lambda _: member.propose(TakeBack("TEA")))
-            button.addEventListener("click", press)
-            root.append(button)
-        self.sell()
+    def deploy(self, version: int) -> None:
+        site = self._world.versions.site(version)
+        self.fail()
+        self._link.symlink_to(site)
 
-    def sell(self):
-        self.member.submit(Sell("Tea"), self.on_sold)
-
-    def on_sold(self, result):
-        if isinstance(result, int):
-            self.sold += 1
-        else:
-            self.failed += 1
-        from js import setTimeout
-        setTimeout(create_proxy(self.sell), 20)
-        self.refresh()
-
-    def refresh(self):
-        self.texts["sold"].textContent = str(self.sold)
-        self.texts["failed"].textContent = str(self.failed)
-        self.texts["total"].textContent = str(sum(self.member.state.sold.values()))
-'''
+    def fail(self) -> None:
+        self._link.unlink(missing_ok=True)
 
 
-def build_shop(directory: Path, state: str) -> Path:
-    """Build a site with this State."""
-    source = directory / "shop/src/shop"
-    source.mkdir(parents=True)
-    (source / "__init__.py").write_text(state + PAGE)
-    (directory / "shop/pyproject.toml").write_text(TABLE)
-    return build_site(directory / "site", str(directory / "shop"))
+class World:
+    """An introducer, perhaps with a keeper, and one list."""
+
+    def __init__(
+        self, context: BrowserContext, versions: Versions, folder: Path, *, has_keeper: bool
+    ) -> None:
+        self.context, self.versions, self.has_keeper = context, versions, has_keeper
+        self.folder = folder
+        self.stack = ExitStack()
+        self.keeper = Keeper(folder / "keeper")
+        self.link = ""
+
+    def host(self, name: str = "host") -> Host:
+        return Host(self, self.folder / name)
+
+    def begin(self, first: Device, *others: Device) -> None:
+        """Make the list with version 1, and open it on other devices."""
+        first.open(script=COUNT_LOADS)
+        first.shows(1)
+        self.link = first.fragment
+        for label, day in ("Typo", "0026-05-01"), ("Wrong", "2026-05-01"), ("Hotel", "2026-05-02"):
+            first.save(label, day)
+        first.delete("Wrong")
+        if self.has_keeper:
+            for name in "invite", "keep-on-server", "close-invite":
+                first.by_id(name).click()
+            expect(first.by_id("saving")).to_contain_text("Saved on a server.")
+        for device in others:
+            device.open(self.link, script=COUNT_LOADS)
+        for device in first, *others:
+            device.shows(1, *LIST)
+            device.keep_site()
+
+    def isolate(self, device: Device, other: Device) -> None:
+        """Take away whoever saves the changes of `device`, so that they stay pending."""
+        other.close()
+        if self.has_keeper:
+            self.keeper.process.kill()
+        expect(device.by_id("saving")).to_contain_text("Changes wait here.")
+
+    def restore_keeper(self) -> None:
+        if self.has_keeper:
+            self.keeper.start()
+
+    def start_bot(self, bot: Headless, version: int, patch: pytest.MonkeyPatch) -> None:
+        patch.setenv("PYTHONPATH", str(self.versions.app(version) / "src"))
+        url = self.keeper.process.url.replace("/v1", "/keeper/v1")
+        keeper = ["--keeper", url] if self.has_keeper else []
+        self.stack.callback(bot.kill)
+        bot.start(self.link.strip("#/"), "--state", "expenses.state:Expenses", *keeper)
+
+
+@pytest.fixture(scope="session")
+def versions(tmp_path_factory: pytest.TempPathFactory) -> Versions:
+    return Versions(tmp_path_factory.mktemp("expenses"))
 
 
 @pytest.fixture
-def sites(tmp_path: Path) -> list[Path]:
-    """The sites of the tutorial's two versions."""
-    states = re.findall(r"^```python\n(.*?)^```", TUTORIAL.read_text(), re.MULTILINE | re.DOTALL)[
-        :2
-    ]
-    return [build_shop(tmp_path / str(number), state) for number, state in enumerate(states, 1)]
+def world(
+    browser_with_workers: BrowserContext,
+    versions: Versions,
+    tmp_path: Path,
+    request: pytest.FixtureRequest,
+) -> Iterator[World]:
+    has_keeper = getattr(request, "param", "keeper") == "keeper"
+    world = World(browser_with_workers, versions, tmp_path, has_keeper=has_keeper)
+    with world.stack:
+        world.stack.callback(world.keeper.process.kill)
+        world.keeper.start()
+        yield world
 
 
-@pytest.fixture
-def shop(sites: list[Path], tmp_path: Path, introducer: IntroducerProcess) -> Iterator[Site]:
-    """The old site, served from a directory of its own."""
-    shutil.copytree(sites[0], tmp_path / "served")
-    with serve(tmp_path / "served") as site:
-        site.settings(introducer=introducer.page_url)
-        yield site
+def loads(device: Device) -> int:
+    return int(device.page.evaluate("sessionStorage.loads"))
 
 
-def wait_for_sales(windows: list[Window]) -> None:
-    """Each window sells something more, and no write has failed."""
-    for window in windows:
-        sold = window.by_id("sold")
-        before = sold.inner_text()
-        expect(sold).not_to_have_text(before)
-        expect(window.by_id("failed")).to_have_text("0")
+def expect_only_outdated_errors(*devices: Device) -> None:
+    errors = [error for device in devices for error in device.errors]
+    assert [error for error in errors if "applies no more entries" not in error] == []
 
 
-def test_no_write_fails_while_windows_get_a_newer_site(
-    context: BrowserContext, shop: Site, sites: list[Path]
+@pytest.mark.parametrize(
+    "world",
+    [
+        pytest.param("keeper", marks=pytest.mark.nightly),
+        pytest.param("devices", marks=pytest.mark.slow),
+    ],
+    indirect=True,
+)
+def test_an_open_tab_updates_once_and_keeps_its_pending_change_and_typed_text(world: World) -> None:
+    host = world.host()
+    ann, bob, *_ = host.devices
+    world.versions.site(2)
+    world.begin(ann, bob)
+    world.isolate(bob, ann)
+    bob.page.get_by_text("This month").click()
+    bob.save("Taxi")
+    bob.day.fill("2026-06-07")
+    bob.label.fill("Dinr")
+    bob.label.press("ArrowLeft")
+
+    with frozen(bob.page):
+        world.restore_keeper()
+        host.deploy(2)
+        ann.open(world.link)
+        ann.shows(1, *LIST)  # from the browser's copy of the site
+        ann.reload()
+        ann.shows(2, *LIST)
+        ann.save("Train")
+        expect(ann.by_id("saving")).to_contain_text("Saved on")
+
+    for device in ann, bob:
+        device.shows(2, *LIST, "4 Train", "5 Taxi")
+    bob.page.keyboard.type("ne")
+    expect(bob.label).to_have_value("Dinner")
+    expect(bob.day).to_have_value("2026-06-07")
+    expect(bob.by_id("route")).to_have_text("/month")
+    bob.picture("updated")
+    bob.label.press("Enter")
+    ann.shows(2, *LIST, "4 Train", "5 Taxi", "6 Dinner")
+    assert loads(bob) == 2
+    expect(bob.by_id("not-entered")).to_be_hidden()
+    expect_only_outdated_errors(ann, bob)
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("world", ["keeper", "devices"], indirect=True)
+def test_everybody_has_the_same_list_after_three_releases(
+    world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    windows = [Window(context, origin, "shop") for origin in shop.origins[:3]]
-    first, *others = windows
-    links = first.start_cluster()
-    for window in others:
-        window.follow(next(link for link in links if link.startswith(window.origin)))
-    for window in windows:
-        window.wait_for("running")
-        window.expect_fault_tolerance()
-    wait_for_sales(windows)
+    host = world.host()
+    ann, away, stale, newcomer, viewer = host.devices
+    world.versions.site(4)
+    world.begin(ann, away)
+    stale.open("#overview")
+    stale.keep_site()
+    stale.close()
+    if world.has_keeper:
+        viewer.open(link_to_view(ann), script=COUNT_LOADS)
+        viewer.shows(1, *LIST)
+    world.isolate(away, ann)
+    away.delete("Hotel")  # Version 3 renames this command.
+    away.save("Old", "1999-01-01")  # Version 2 refuses this.
+    away.save("Taxi")
+    away.close()
+    world.restore_keeper()
 
-    shutil.rmtree(shop.folder)
-    shutil.copytree(sites[1], shop.folder)
-    for window in windows:
-        window.reload()
-        window.wait_for("running")
-        window.expect_fault_tolerance()
-        wait_for_sales(windows)
-        if window is first:
-            window.by_id("take-back").click()
-            expect(window.page.get_by_text("another device still shows an older")).to_be_visible()
-    expect(first.by_id("state-version")).to_have_text("2")
-    assert [error for window in windows for error in window.errors] == []
+    ann.open(world.link, script=COUNT_LOADS)
+    ann.shows(1, *LIST)
+    host.deploy(2)
+    ann.page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+    ann.by_id("use-update").click()
+    ann.shows(2, *LIST)
+    ann.save("Train")
+    expect(ann.by_id("saving")).to_contain_text("Saved on")
+    rows: tuple[str, ...] = (*LIST, "4 Train")
+    if world.has_keeper:
+        viewer.shows(2, *rows)
+        assert loads(viewer) == 2
+
+    host.deploy(4)
+    ann.reload()
+    ann.shows(4, *rows)
+    away.open(world.link)
+    rows = (*rows, "14 Taxi")
+    away.shows(4, *rows)
+    expect(away.by_id("message")).to_contain_text("updated since: “delete”, “3”.")
+    expect(away.by_id("message")).to_contain_text("Check the year.")
+    away.picture("not-saved")
+    away.close()
+    for device in stale, newcomer:
+        device.open(world.link)
+        device.shows(4, *rows)
+        expect(device.by_id("old-version")).to_be_hidden()
+        device.close()
+    if world.has_keeper:
+        viewer.shows(4, *rows)
+    bot = Headless(world.folder / "bot", world.keeper.process.url)
+    world.start_bot(bot, 4, monkeypatch)
+    wait_until(lambda: bot.status.get("leader"))
+    labels = bot.command("state")["labels"]
+    assert tuple(f"{number} {label}" for number, label in labels.items()) == rows
+    expect_only_outdated_errors(*host.devices)
+
+
+@pytest.mark.nightly
+def test_a_tab_says_that_its_host_is_behind_and_updates_when_that_has_caught_up(
+    world: World,
+) -> None:
+    ahead, behind = world.host("ahead"), world.host("behind")
+    ann, (bob, viewer, newcomer, *_) = ahead.devices[0], behind.devices
+    world.versions.site(2)
+    world.begin(ann, bob)
+    viewer.open(link_to_view(ann), script=COUNT_LOADS)
+    viewer.shows(1, *LIST)
+    ahead.deploy(2)
+    ann.reload()
+    ann.shows(2, *LIST)
+    newcomer.open(world.link, script=COUNT_LOADS)
+    for device, name in (bob, "problem"), (viewer, "view-state"), (newcomer, "opening"):
+        device.page.set_viewport_size({"width": 390, "height": 760})
+        expect(device.by_id(name)).to_contain_text("this site does not have it yet")
+        device.picture(name)
+    bob.save("Taxi")
+    expect(bob.by_id("saving")).to_have_text("This page is out of date. Changes wait here.")
+    expect_only_outdated_errors(ann, bob, viewer, newcomer)
+
+    behind.fail()
+    bob.page.evaluate(CHECK_NOW)
+    expect(bob.by_id("problem")).to_contain_text("could not be downloaded")
+    behind.deploy(2)
+    for device in bob, viewer, newcomer:  # They check again without any event.
+        device.shows(2, *LIST, "4 Taxi")
+        assert loads(device) == 2
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("world", ["devices"], indirect=True)
+def test_a_bot_that_holds_the_votes_continues_after_its_own_update(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host = world.host()
+    ann = host.devices[0]
+    world.versions.site(2)
+    world.begin(ann)
+    bot = Headless(world.folder / "bot", world.keeper.process.url)
+    world.start_bot(bot, 1, monkeypatch)
+    bot.wait_for(role="leader")
+    host.deploy(2)
+    ann.reload()
+    bot.wait_for(missing_release=2)
+    ann.shows(2, *LIST)
+    ann.save("Taxi")
+    expect(ann.by_id("saving")).to_have_text("Changes wait here. The others need an update.")
+    bot.stop()
+    world.start_bot(bot, 2, monkeypatch)
+    wait_until(lambda: bot.status.get("leader"))
+    bot.command("propose", json.dumps({"type": "delete", "number": 1}))
+    ann.shows(2, "3 Hotel", "4 Taxi")
+    expect(ann.by_id("saving")).to_contain_text("Saved on")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("world", ["keeper", "devices"], indirect=True)
+def test_a_page_whose_migrate_fails_says_so_and_gets_the_corrected_release(world: World) -> None:
+    host = world.host()
+    ann, bob, *_ = host.devices
+    world.versions.site(4)
+    world.begin(ann, bob)
+    host.deploy(3)
+    ann.reload()
+    expect(ann.by_id("problem")).to_contain_text("cannot read the saved data")
+    ann.picture("migrate-fails")
+    ann.save("Taxi")
+    host.deploy(4)
+    ann.page.evaluate(CHECK_NOW)
+    for device in ann, bob:
+        device.shows(4, *LIST, "13 Taxi")
+        expect(device.by_id("old-version")).to_be_hidden()
+    assert loads(ann) == 4  # the versions 1, 1, 3 and 4
+    expect_only_outdated_errors(ann, bob)
+
+
+@pytest.mark.nightly
+def test_without_a_service_worker_servers_that_disagree_cause_no_loop(world: World) -> None:
+    host = world.host()
+    ann, bob, *_ = host.devices
+    world.versions.site(2)
+    world.begin(ann)
+    bob.open(world.link, script=f"delete Navigator.prototype.serviceWorker; {COUNT_LOADS}")
+    bob.shows(1, *LIST)
+    old = (world.versions.site(1) / "expenses/index.html").read_text(encoding="utf-8")
+
+    def answer(route: Route) -> None:
+        if route.request.is_navigation_request():
+            route.fulfill(body=old, content_type="text/html")
+        else:
+            route.fallback()
+
+    for file in world.versions.site(1).glob("packages/*/*"):
+        host.site.add(f"/{file.relative_to(world.versions.site(1))}", file.read_bytes())
+    bob.page.route(re.compile(r"/expenses/"), answer)
+    host.deploy(2)
+    ann.reload()
+    expect(bob.by_id("update")).to_be_visible()
+    assert loads(bob) == 2
+    bob.page.unroute_all()
+    bob.by_id("use-update").click()
+    bob.shows(2, *LIST)

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import json
 import shutil
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
-from playwright.sync_api import BrowserContext, BrowserType, Page, expect
+from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.browser.browsers import TIMEOUT
+from tests.browser.cluster.window import Window
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
@@ -40,16 +38,6 @@ INSTALL = """async () => {
     if (!installing) return "redundant";
     return new Promise((done) => { installing.onstatechange = () => done(installing.state); });
 }"""
-
-
-@pytest.fixture
-def browser_with_workers(
-    browser_type: BrowserType, browser_type_launch_args: dict[str, Any]
-) -> Iterator[BrowserContext]:
-    """A new browser that runs service workers. The one of the other tests does not."""
-    with browser_type.launch_persistent_context("", **browser_type_launch_args) as context:
-        context.set_default_timeout(TIMEOUT)
-        yield context
 
 
 def open_kept(context: BrowserContext, site: Site) -> Page:
@@ -172,3 +160,42 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         until(page, is_removed)
         page.close()
     assert errors == []
+
+
+@pytest.mark.both
+def test_trying_again_brings_the_newest_version_in_one_step(
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+) -> None:
+    folder = shutil.copytree(served.folder, tmp_path / "site")
+    with serve(folder) as site:
+        first = open_kept(browser_with_workers, site)
+        site.settings(target_size="wrong")
+        page = browser_with_workers.new_page()
+        page.add_init_script("sessionStorage.loads = Number(sessionStorage.loads ?? 0) + 1")
+        page.goto(site.url("#overview"), wait_until="commit")
+        wait_for(page, "error")
+        first.close()
+        site.settings(target_size=1)
+        (folder / "counter/index.html").write_text(publish(folder, "newer"), encoding="utf-8")
+        page.get_by_test_id("try-again").click()
+        wait_for(page, "overview")
+        assert (page.title(), page.evaluate("sessionStorage.loads")) == ("newer", "2")
+        page.close()
+
+
+@pytest.mark.both
+def test_an_update_quotes_the_text_of_an_edit_that_it_has_ended(
+    browser_with_workers: BrowserContext, site: Site
+) -> None:
+    window = Window(browser_with_workers, site.origins[0])
+    window.open()
+    window.wait_for("running")
+    window.add("Bread")
+    window.page.locator(".new-todo").fill("Mil")
+    window.items.dispatch_event("dblclick")
+    window.page.locator(".edit").fill("Bread and butt")
+    window.by_id("use-update").dispatch_event("click")  # like an update that nobody has asked for
+    expect(window.by_id("not-entered")).to_contain_text("“Bread and butt”")
+    window.picture("edit")
+    expect(window.page.locator(".new-todo")).to_have_value("Mil")
+    window.expect_titles("Bread")

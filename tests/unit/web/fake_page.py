@@ -55,7 +55,7 @@ class FakePage(Document):
             sessionStorage=tab_area or FakeArea(),
             JSON=Mock(),
         )
-        self.screens = Mock()
+        self.screens = Mock(requestUpdate=Mock(return_value="checking"))
         super().__init__(settings, window, self.screens)
 
     def _all(self, *, hidden: bool) -> Iterator[tuple[FakeRoot, Element]]:

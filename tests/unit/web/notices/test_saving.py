@@ -107,7 +107,12 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         "halted",
         "The data cannot be shown. The app has an error.",
     ),
-    ({"state_problem": "It is too new."}, "halted", "This page is out of date. Reload it."),
+    ({"state_problem": "Too new."}, "halted", "This page is out of date. Changes wait here."),
+    (
+        {"leader": None, "outdated_members": ("a", "b", "c")},
+        "halted",
+        "Changes wait here. The others need an update.",
+    ),
     ({"problem": "No disk."}, "halted", "This device has stopped. It saves no more changes."),
     ({"error_type": "Removed"}, "halted", "This device was removed. It gets no more changes."),
 ]

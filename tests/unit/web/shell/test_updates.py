@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+from unittest.mock import AsyncMock, Mock
+
 import pytest
 
-from tests.unit.web.shell.browser import Add, Devices
+from tests.unit.web.fake_page import FakePage
+from tests.unit.web.shell.browser import Add, Browser, Devices
+from wraft.core import Admin
+from wraft.core.errors import MissingRelease, UnsupportedVersion
+from wraft.web.document import Document
+from wraft.web.notices.errors import outdated_notice
 from wraft.web.storage.cluster_store import WaitingChanges
 
 
@@ -24,3 +31,52 @@ async def test_a_pending_change_that_the_stored_data_includes_is_not_shown_twice
     room = other.app.member
     assert (room.state.total, room.optimistic_state.total, room.changes) == (5, 5, ())
     assert other.messages == []
+
+
+def fail_to_switch(browser: Browser, monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
+    """The next configuration in its log names a release that it cannot use."""
+    monkeypatch.setattr(browser.display.node._machine, "use_release", Mock(side_effect=error))
+
+
+@pytest.mark.parametrize(
+    "error, update, text",
+    [
+        (MissingRelease("new", 2), "checking", "a newer version of this page. Updating…"),
+        (MissingRelease("new", 2), "stale", "this site does not have it yet"),
+        (MissingRelease("new", 2), "failed", "could not be downloaded"),
+        (UnsupportedVersion("migrate has failed"), "stale", "cannot read the saved data"),
+    ],
+)
+async def test_a_page_that_cannot_apply_the_log_asks_for_an_update_and_says_how_that_goes(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, error: Exception, update: str, text: str
+) -> None:
+    await devices.add(bootstrap=True)
+    old = await devices.add()
+    request = old.page.screens.requestUpdate
+    request.return_value = update
+    old.display.poll()
+    request.assert_not_called()
+    fail_to_switch(old, monkeypatch, error)
+    await devices.add()
+    await old.shows("problem", text)
+    await old.until(lambda: request.called)
+
+
+async def test_somebody_elses_page_asks_the_user_to_reload_it() -> None:
+    page = FakePage(Browser().settings)
+    guest = Document(page.settings, page.window)
+    guest.request_update()
+    assert "Reload the page." in outdated_notice(guest.update, lacks_release=True)
+
+
+async def test_a_newcomer_that_cannot_read_a_borrowed_state_asks_for_an_update(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    leader, other = await devices.add(bootstrap=True), await devices.add()
+    await devices.close(leader)
+    monkeypatch.setattr(Admin, "fetch_state", AsyncMock(side_effect=MissingRelease("new", 2)))
+    newcomer = Browser()
+    newcomer.key, newcomer.network = other.key, other.network
+    await devices.reload(newcomer)
+    await newcomer.shows("opening", "Another device uses a newer version of this page.")
+    await newcomer.until(lambda: newcomer.page.screens.requestUpdate.called)

@@ -7,11 +7,11 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter
 from wraft.core import Refused, Viewer
-from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.state_machine.replay import encode_record
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import COMMAND, NOOP, Entry
+from wraft.core.types import COMMAND, CONFIGURATION, NOOP, Entry, Release
 from wraft.transport.common.cluster_key import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
@@ -118,3 +118,16 @@ async def test_it_does_not_show_a_replay_that_differs(screen: Screen) -> None:
     screen.keepers.viewer.apply([Entry(6, 1, NOOP, b""), Entry(7, 1, COMMAND, record)])
     assert "differently from how it was saved" in screen.error
     assert screen.browser.page.screen == "error"
+
+
+async def test_it_keeps_its_data_on_the_screen_while_it_gets_a_missing_release(
+    screen: Screen,
+) -> None:
+    screen.keepers.has(1)
+    assert screen.total() == 1
+    request = screen.browser.page.screens.requestUpdate
+    request.assert_not_called()
+    switch = encode_configuration(Configuration(release=Release(2, "0" * 16)))
+    screen.keepers.viewer.apply([Entry(2, 1, CONFIGURATION, switch)])
+    assert screen.text("view-state").endswith("a newer version of this page. Updating…")
+    assert (request.called, screen.browser.page.screen, screen.total()) == (True, "running", 1)

@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import RaftError, StorageInUse
-from wraft.web.notices.errors import ErrorScreen, error_screen
+from wraft.web.notices.errors import ErrorScreen, Update, error_screen
 from wraft.web.page.messages import ConfirmDialog, MessageBar, error_text
 from wraft.web.page.urls import PageAddress
 from wraft.web.storage.storage_manager import StorageManager
@@ -42,7 +42,8 @@ class Document:
     """One object for the whole page.
 
     :param window: JavaScript's
-    :param screens: the functions of `boot.mjs` that show a screen; None in somebody else's page
+    :param screens: the functions of `boot.mjs` that show screens and update the page; None in
+        somebody else's page
     """
 
     def __init__(self, settings: Settings, window: Any, screens: Any = None) -> None:
@@ -58,6 +59,7 @@ class Document:
         self.messages = MessageBar(partial(self.draw, "messages"))
         self.dialog = ConfirmDialog(partial(self.draw, "messages"))
         self.screen: Screen = "loading"
+        self.update: Update = "manual" if screens is None else "checking"
         self.app: Page | None = None
         """The app, while it is shown."""
         self._dom = window.document
@@ -200,6 +202,12 @@ class Document:
     def is_offline(self) -> bool:
         """Whether the browser knows that it has no network."""
         return not self.window.navigator.onLine
+
+    def request_update(self) -> None:
+        """Reload the page as soon as the host has another version. Call it at each poll."""
+        if self._screens is not None:
+            self.update = self._screens.requestUpdate()
+            self.redraw()
 
     def js_object(self, **fields: str) -> Any:
         """Make a JavaScript object."""

@@ -343,7 +343,6 @@ def status_rows(status: Status, internals: Internals, transport: BrowserTranspor
             "Storage used",
             size_text(used) + (f" of {size_text(quota)}" if quota else ""),
         ),
-        Row("state-version", "Version of the data", _versions_text(status)),
         *_introducer_rows(str(transport.introducer_state), transport.introducers),
     ]
 
@@ -367,12 +366,6 @@ def _describe(introducer: IntroducerStatus) -> str:
     state = "cannot be reached" if introducer.state == "lost" else _INTRODUCER[introducer.state]
     reason = f": {introducer.problem}" if introducer.state == "refused" else ""
     return f"{introducer.address.partition('://')[2]}: {state}{reason}"
-
-
-def _versions_text(status: Status) -> str:
-    """The version that the cluster uses, and the one that this device knows."""
-    used, known = status.state_version, status.state_versions.get(status.node_id, 0)
-    return str(used) if used == known else f"{used}; this device knows {known}"
 
 
 # --- the space that is left -----------------------------------------------------------------------

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from wraft.core import errors
 from wraft.web.page.messages import error_text
@@ -18,7 +18,7 @@ _DAMAGED: Final = "This browser's copy of this {noun} is damaged."
 _FULL: Final = "This browser's storage for this site is full."
 _FREE: Final = "Delete what you do not need here, then try again. What was saved is still there."
 _NEWER: Final = "A newer version of this page stored this {noun}."
-_UPDATE: Final = "Reload the page to get that version. Nothing is lost."
+_UPDATE: Final = "Try again to get that version. Nothing is lost."
 _RETRY: Final = "Solve that problem, then try again."
 
 
@@ -105,6 +105,40 @@ def error_screen(error: BaseException, noun: str) -> ErrorScreen:
     return ErrorScreen(
         f"An unexpected error stopped this page: {text}.",
         "Try again. What was saved before is still there. The browser's console has the details.",
+    )
+
+
+# --- a page that cannot apply the log -------------------------------------------------------------
+
+Update = Literal["checking", "stale", "failed", "manual"]
+"""What `requestUpdate` in `keep_site.mjs` returns; "manual" in a page that we must not reload."""
+
+_OUTDATED: Final[dict[Update, str]] = {
+    "checking": ". Updating…",
+    "stale": (
+        ", but this site does not have it yet. Nothing is lost. The page updates automatically "
+        "when it arrives."
+    ),
+    "failed": (
+        ", which could not be downloaded. Nothing is lost. Check your connection. This page keeps "
+        "trying."
+    ),
+    "manual": ". Reload the page. Nothing is lost.",
+}
+
+
+def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = False) -> str:
+    """Why this page shows no newer changes, and what happens next."""
+    if is_stuck:
+        return (
+            "This page cannot carry out one of the changes. What you see is out of date. Reload "
+            "the page: there may be a newer version."
+        )
+    if lacks_release or update == "manual":
+        return f"Another device uses a newer version of this page{_OUTDATED[update]}"
+    return (
+        "This version of the page cannot read the saved data, so it may show too little. Nothing "
+        "is lost. The page updates automatically when its developer has corrected that."
     )
 
 

@@ -99,7 +99,7 @@ SENTENCES: Final = (
     Row(
         "cannot apply the log",
         lambda now: now.status.state_problem is not None,
-        Saving(Level.HALTED, "This page is out of date.", "Reload it."),
+        Saving(Level.HALTED, "This page is out of date.", _WAIT),
     ),
     Row(
         "newcomer with the state of another device",
@@ -141,6 +141,11 @@ SENTENCES: Final = (
         "without a leader, after amnesia",
         lambda now: now.status.leader is None and bool(now.status.recovering_members),
         Saving(Level.HALTED, "Changes may be missing.", "Open the other devices."),
+    ),
+    Row(
+        "no voter can apply the log",  # such as a bot that lacks the release of this page
+        lambda now: set() < {*now.status.voters} <= {*now.status.outdated_members},
+        Saving(Level.HALTED, _WAIT, "The others need an update."),
     ),
     Row(
         "without a leader",
@@ -301,23 +306,6 @@ def stopped_notice(status: Status) -> str:
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
     advice = "" if "reload" in why.lower() else " Reload the page to go on."
     return f"This device has stopped: {why}.{others}{advice}"
-
-
-def outdated_notice(status: Status) -> str:
-    """What to do if this window does not understand newer data; "" if it does."""
-    if status.state_problem is None:
-        return ""
-    if status.comparison.replay_differs:
-        return f"For the app's developer: {status.state_problem}."
-    if status.stuck_entry:
-        return (
-            "This page cannot carry out one of the changes. What you see is out of date. Reload "
-            "the page: there may be a newer version."
-        )
-    return (
-        "This is an older version of this page, which does not understand the newest changes. "
-        "What you see is out of date. Reload the page. Nothing is lost."
-    )
 
 
 def replay_notice(noun: str) -> str:

@@ -8,15 +8,16 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from wraft.core import Removed
+from wraft.core.errors import MissingRelease
 from wraft.web import html as h
 from wraft.web.administration.panel import status_rows
 from wraft.web.notices.connection import VersionNotices
+from wraft.web.notices.errors import outdated_notice
 from wraft.web.notices.saving import (
     CatchUpNotices,
     Saving,
     describe_saving,
     mismatch_notice,
-    outdated_notice,
     replay_notice,
     stopped_notice,
 )
@@ -160,6 +161,8 @@ class MemberDisplay:
         self._check_newcomer()
         self.new_link.poll()
         self._keep_title()
+        if self._outdated_notice(status):
+            document.request_update()
         if self._borrowed is not None:
             self._borrowed.poll(status)
             document.redraw()
@@ -218,7 +221,7 @@ class MemberDisplay:
             self.new_link.notice(status)
             or (whole if status.stopped_by(Removed) else "")
             or stopped_notice(status)
-            or outdated_notice(status)
+            or self._outdated_notice(status)
             or self._keeper_notice(status)
             or (f"There are two versions of this {noun}." if status.other_clusters else "")
             or ("" if status.keepers else self._connection_problem())
@@ -228,6 +231,18 @@ class MemberDisplay:
     def _connection_problem(self) -> str:
         introducer, offline = str(self.transport.introducer_state), self.document.is_offline()
         return self.connection.describe(introducer, self.transport.problem, offline=offline)
+
+    def _outdated_notice(self, status: Status) -> str:
+        error = self._borrowed and self._borrowed.error
+        if status.state_problem is None and error is None:
+            return ""
+        if status.comparison.replay_differs:
+            return f"For the app's developer: {status.state_problem}."
+        return outdated_notice(
+            self.document.update,
+            lacks_release=bool(status.missing_release) or isinstance(error, MissingRelease),
+            is_stuck=bool(status.stuck_entry),
+        )
 
     def _keeper_notice(self, status: Status) -> str:
         return "" if self.keeping is None else self.keeping.notice(status)
@@ -245,7 +260,7 @@ class MemberDisplay:
         status, introducer = self.node.status(), str(self.transport.introducer_state)
         if self._is_wrong:
             return Opening(replay_notice(self.document.settings.noun), may_last=True)
-        if notice := self.new_link.notice(status):
+        if notice := self.new_link.notice(status) or self._outdated_notice(status):
             return Opening(notice, may_last=True)
         problem = self._connection_problem()
         if self.keeping is not None:
@@ -283,7 +298,7 @@ class MemberDisplay:
         return bar, invitation, self.new_link.dialog(), self.room.presence.dialog()
 
     def _banners(self, status: Status, problem: str) -> h.Child:
-        notice = stopped_notice(status) or outdated_notice(status) or mismatch_notice(status)
+        notice = stopped_notice(status) or self._outdated_notice(status) or mismatch_notice(status)
         waits = status.leader is None and status.problem is None
         why = h.a("Why?", href="../check/", target="_blank", data_testid="why")
         connection = h.div(

@@ -89,7 +89,8 @@ class OldVersions:
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state_problem is not None and not status.applied_index
-            if is_unreadable and not was_unreadable:
+            # A missing release is no loss: the updated page reads the snapshot.
+            if is_unreadable and not (was_unreadable or status.missing_release):
                 self.keep(node.state, "unreadable")
             was_unreadable = is_unreadable
 

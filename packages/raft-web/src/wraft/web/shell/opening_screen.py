@@ -148,6 +148,8 @@ class BorrowedState:
         make_state: Callable[[], Any],
         changed: Callable[[Any], None],
     ) -> None:
+        self.error: UnsupportedVersion | None = None
+        """Why this page cannot read the newest state that it has received."""
         self._document = document
         self._admin = admin
         self._make_state = make_state
@@ -174,10 +176,11 @@ class BorrowedState:
             index = await self._admin.fetch_state(peer, state, newer_than=self._index)
         except UnsupportedVersion as error:
             _log.info("The state of %s cannot be shown: %s", peer, error)
+            self.error = error
             return
         except RaftError:
             index = 0  # The next poll asks again.
         self._asked.discard(peer)
         if index > self._index:
-            self._index = index
+            self._index, self.error = index, None
             self._changed(state)

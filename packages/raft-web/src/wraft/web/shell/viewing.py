@@ -9,10 +9,11 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import RaftError, Refused, ReplayMismatch, Role, Status, Viewer, WrongApp
+from wraft.core.errors import MissingRelease
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
 from wraft.web.app import Commands, Person
-from wraft.web.notices.errors import ErrorScreen
+from wraft.web.notices.errors import ErrorScreen, outdated_notice
 from wraft.web.notices.saving import replay_notice
 from wraft.web.shell.opening_screen import STUCK_AFTER, Opening
 from wraft.web.shell.window_member import BaseRoom
@@ -61,6 +62,8 @@ class Viewing:
 
     def poll(self) -> None:
         """Update what no event reports. Call it now and then."""
+        if self._viewer.problem:
+            self._document.request_update()
         self._choose_screen()
         self._document.redraw()
 
@@ -76,17 +79,19 @@ class Viewing:
             asyncio.get_running_loop().call_soon(self._choose_screen)  # after the viewer's work
 
     def _choose_screen(self) -> None:
-        document = self._document
-        if self._viewer.problem and document.screen != "error":
+        document, problem = self._document, self._viewer.problem
+        if isinstance(problem, MissingRelease):  # The state is intact, so the screen stays.
+            document.redraw()
+        elif problem and document.screen != "error":
             document.freeze()
-            document.show_error(self._explain(self._viewer.problem))
+            document.show_error(self._explain(problem))
         elif self._status.has_data and document.screen == "opening":
             document.show_app(self._page, cast("FullRoom[Any]", self._room))
             document.show("bar", self._bar)
 
     def _bar(self) -> h.Element:
         status = self._status
-        is_live = status.is_live and not status.is_replaced
+        is_live = status.is_live and not (status.is_replaced or self._viewer.problem)
         state = h.span(self._describe(status), class_="advice", data_testid="view-state")
         line = h.p(
             h.span(class_=("lamp", is_live and "safe"), aria_hidden=True),
@@ -99,6 +104,8 @@ class Viewing:
         noun, is_shown = self._noun, self._document.screen == "running"
         if status.is_replaced:
             return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
+        if isinstance(self._viewer.problem, MissingRelease):
+            return outdated_notice(self._document.update, lacks_release=True)
         if status.is_live:
             return "Changes appear as they are made."
         if status.has_no_copy:

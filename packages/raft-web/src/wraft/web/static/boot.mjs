@@ -1,5 +1,5 @@
 // Starts Python and the shell (wraft.web.shell.shell), or says why it cannot.
-import { keepSite } from "./keep_site.mjs";
+import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { mount } from "./view.mjs";
 
@@ -135,8 +135,14 @@ const painted = () =>
     setTimeout(done, 200);
   });
 
-const reload = () => location.reload();
 field("use-update").onclick = reload;
+
+// A newer version of the site may be what solves the problem.
+async function tryAgain() {
+  field("retry").textContent = "One moment…";
+  await install();
+  reload();
+}
 
 // Shows one screen of page.html; "running" is the app.
 function showScreen(screen) {
@@ -162,7 +168,7 @@ function showError(sentence, hint, title, button, onClick) {
   field("error-hint").textContent = hint;
   if (title) field("error-title").textContent = title;
   if (button) field("retry").textContent = button;
-  field("retry").onclick = () => void (onClick ?? reload)();
+  field("retry").onclick = () => void (onClick ?? tryAgain)();
   showScreen("error");
 }
 
@@ -198,7 +204,8 @@ try {
   python.registerJsModule("wraft_view", { mount });
   const shell = python.pyimport("wraft.web.shell.shell");
   performance.mark("raft-imports");
-  shell.start(JSON.stringify({ ...config, ...settings }), ticker, { showScreen, showError });
+  const screens = { showScreen, showError, requestUpdate };
+  shell.start(JSON.stringify({ ...config, ...settings }), ticker, screens);
   // Later, because both read all files again, from the browser's cache.
   setTimeout(() => keepSite().then(storeSnapshot), 3000);
 } catch (error) {

@@ -1,22 +1,115 @@
-// Lets the browser keep the site (sw.js), and tells the user when it has a newer version.
-const { version } = document.documentElement.dataset;
+// Lets the browser keep the site (sw.js), and takes the page to a newer version of it.
+const root = document.documentElement;
+const { version } = root.dataset;
 const { serviceWorker } = navigator;
-const HOUR = 3_600_000; // milliseconds
+const scope = new URL("..", location.href).href;
+const banner = document.querySelector('[data-part="update"]');
+
+// In milliseconds.
+const HOUR = 3_600_000;
+const RETRY = 15_000; // between two checks while this version cannot continue
+const TIMEOUT = 5000; // for the host's first answer
+
+// Unlike the browser's own reload, this keeps what is typed (last_view.js).
+export function reload() {
+  root.dataset.updating = "";
+  location.reload();
+}
+
+async function ownRegistration() {
+  const registration = await serviceWorker?.getRegistration(scope).catch(() => {});
+  return registration?.scope === scope ? registration : undefined;
+}
+
+// Waits until the worker has what the host has now, and returns whether that succeeded.
+// Until then, a reload would get the old page from the old worker.
+export async function install() {
+  const registration = await ownRegistration();
+  if (!registration) return true;
+  const late = new Promise((done) => setTimeout(done, TIMEOUT));
+  const answered = await Promise.race([registration.update().catch(() => {}), late]);
+  const worker = registration.installing ?? registration.waiting;
+  if (!worker) return Boolean(answered);
+  while (!["activated", "redundant"].includes(worker.state)) {
+    await new Promise((done) => worker.addEventListener("statechange", done, { once: true }));
+  }
+  return worker.state === "activated";
+}
+
+// Returns the version that a reload would bring, or undefined if that is unknown.
+async function nextVersion() {
+  const worker = (await ownRegistration())?.active;
+  if (worker) {
+    const { port1, port2 } = new MessageChannel();
+    worker.postMessage("version", [port2]);
+    return new Promise((done) => {
+      port1.onmessage = ({ data }) => done(data);
+      setTimeout(done, TIMEOUT);
+    });
+  }
+  const options = { cache: "no-cache", signal: AbortSignal.timeout(TIMEOUT) };
+  const page = await fetch(location.pathname, options)
+    .then((response) => response.text())
+    .catch(() => "");
+  return /data-version="(\w+)"/.exec(page)?.[1];
+}
+
+// Reloads the page if the host has another version. Returns how that went, see `requestUpdate`.
+async function update() {
+  const installed = await install();
+  const next = await nextVersion();
+  if (!next || next === version) return next && installed ? "stale" : "failed";
+  // Each step is taken once: the servers of a host may disagree, which must not cause a loop.
+  const step = `raft-web-update/${version}/${next}`;
+  if (sessionStorage.getItem(step)) {
+    banner.hidden = false;
+    return "stale";
+  }
+  sessionStorage.setItem(step, "taken");
+  reload();
+  return "checking";
+}
+
+let outcome = "checking";
+let nextAttempt = 0;
+
+// The shell calls this at each poll while this version cannot continue. Returns "checking", "stale"
+// if the host has no other version, or "failed" if the host's version could not be downloaded.
+export function requestUpdate() {
+  if (performance.now() >= nextAttempt) {
+    nextAttempt = Infinity;
+    update()
+      .catch(() => "failed")
+      .then((result) => {
+        outcome = result;
+        nextAttempt = performance.now() + RETRY;
+      });
+  }
+  return outcome;
+}
+
+function checkSoon() {
+  if (nextAttempt < Infinity) nextAttempt = 0;
+  install();
+}
 
 serviceWorker?.addEventListener("message", ({ data }) => {
-  document.querySelector('[data-part="update"]').hidden = data.version === version;
+  banner.hidden = data.version === version;
+  if (nextAttempt < Infinity) nextAttempt = 0;
 });
+addEventListener("online", checkSoon);
+document.addEventListener("visibilitychange", () => document.hidden || checkSoon());
+setInterval(checkSoon, HOUR);
+
+// Whoever reloads a page expects its newest version, but the worker has answered with its own.
+const [navigation] = performance.getEntriesByType("navigation");
+if (serviceWorker?.controller && navigation?.type === "reload") requestUpdate();
 
 export async function keepSite() {
-  const scope = new URL("..", location.href).href;
   // While a window holds this lock, the worker keeps the files of its version.
   navigator.locks.request(scope + version, { mode: "shared" }, () => new Promise(() => {}));
   try {
-    const registration = await serviceWorker.register(`${scope}sw.js`);
-    // A browser that blocks workers may give no registration. Without a network: next time.
-    const update = () => registration?.update().catch(() => {});
-    addEventListener("online", update);
-    setInterval(update, HOUR);
+    await serviceWorker.register(`${scope}sw.js`);
   } catch (error) {
     console.warn("This site opens only with a network.", error);
   }

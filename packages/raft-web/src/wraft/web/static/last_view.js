@@ -1,5 +1,6 @@
 // Shows what the app showed last on this device until Python runs, and keeps it for the next visit.
-// Without that, it shows the view of an empty state. What is typed into either is kept.
+// Without that, it shows the view of an empty state. What is typed into either is kept,
+// and so is what is typed into the app when an update reloads the page.
 // This is no module, because those run only after the first paint.
 "use strict";
 
@@ -48,8 +49,9 @@
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
     const empty = document.getElementById("raft-empty-view").content;
     const onlyViews = LINK_TO_VIEW.test(location.hash);
-    if ((key === undefined && !onlyViews) || !(kept || empty.hasChildNodes())) return;
+    if (key === undefined && !onlyViews) return;
     const view = document.createElement("div");
+    if (!(kept || empty.hasChildNodes())) return onlyViews || keepTyping(view);
     view.style.display = "contents";
     if (kept) view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
     else view.append(empty);
@@ -69,7 +71,7 @@
     app.hidden = bar.hidden = false;
     part("page").hidden = true;
     replace(view);
-    if (!onlyViews) return keepTyping(view, `raft-web-typed/${name}/${key}`);
+    if (!onlyViews) return keepTyping(view);
     for (const control of view.querySelectorAll("form, input, textarea")) control.remove();
     disableAllBut([], view);
   }
@@ -116,12 +118,22 @@
 
   // --- typing -----------------------------------------------------------------------------------
 
-  // The text fields of forms, by what tells each from all others.
-  function fieldsIn(place) {
+  const ANY_FIELD = /^(text|search|email|tel|url|number|date|time|month|week|select-one)/;
+  const idOf = (field) => JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
+  const caretOf = (field) => [field.selectionStart, field.selectionEnd];
+  const typedPlace = () => `raft-web-typed/${name}/${keyInAddress()}`;
+
+  function focus(field, caret) {
+    field?.focus({ preventScroll: true });
+    if (caret && field?.selectionStart != null) field.setSelectionRange(...caret);
+  }
+
+  // The fields of these types, by what tells each from all others.
+  function fieldsIn(place, selector = "input, textarea, select", types = ANY_FIELD) {
     const fields = new Map();
-    for (const field of place.querySelectorAll("form :is(input, textarea)[name]")) {
-      const id = JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
-      const works = /^text/.test(field.type) && !field.readOnly && !field.matches(":disabled");
+    for (const field of place.querySelectorAll(selector)) {
+      const id = idOf(field);
+      const works = types.test(field.type) && !field.readOnly && !field.matches(":disabled");
       fields.set(id, works && !fields.has(id) ? field : undefined);
     }
     return new Map([...fields].filter(([, field]) => field));
@@ -138,9 +150,10 @@
   const quoted = (texts) => texts.map((text) => `“${text}”`).join(", ");
 
   // Lets only those fields work, and gives their texts to the app once it runs. Until then they are
-  // in the tab's storage under `place`, so that a reload loses nothing.
-  function keepTyping(view, place) {
-    const fields = fieldsIn(view);
+  // in the tab's storage, so that a reload loses nothing.
+  function keepTyping(view) {
+    const place = typedPlace();
+    const fields = fieldsIn(view, "form :is(input, textarea)[name]", /^text/);
     const forms = [...fields.values()].map((field) => field.form);
     const buttons = forms.flatMap((form) =>
       [...form.elements].filter((one) => one.type === "submit" && !one.name),
@@ -149,13 +162,14 @@
     for (const form of forms) form.dataset.works = "";
 
     // Texts by the id of their field: for each submitted form, and those that are still in fields.
-    const { submitted = [], typed = {} } = JSON.parse(sessionStorage.getItem(place)) ?? {};
+    const stored = JSON.parse(sessionStorage.getItem(place)) ?? {};
+    const { submitted = [], typed = {} } = stored;
     const showWaiting = () => {
       const texts = submitted.flatMap(Object.values);
       part("waiting").textContent = texts.length ? `Waiting: ${quoted(texts)}` : "";
     };
     const store = () => attempt(() => sessionStorage.setItem(place, JSON.stringify({ submitted, typed })));
-    let focused;
+    let { focused } = stored;
     for (const [id, field] of fields) {
       field.value = typed[id] ?? field.value;
       field.onfocus = () => (focused = id);
@@ -176,17 +190,15 @@
       showWaiting();
     });
     showWaiting();
-    [...fields.values()].find((field) => "autofocus" in field.dataset)?.focus({ preventScroll: true });
+    const first = [...fields.values()].find((field) => "autofocus" in field.dataset);
+    focus(focused ? fields.get(focused) : first, stored.caret);
 
     onScreen((screen) => {
       if (screen !== "running") return screen !== "opening";
       sessionStorage.removeItem(place);
       enter(submitted, typed);
       const [before, field] = [fields.get(focused), fieldsIn(app).get(focused)];
-      field?.focus({ preventScroll: true });
-      if (field && field.value === before.value) {
-        field.setSelectionRange(before.selectionStart, before.selectionEnd);
-      }
+      focus(field, before ? field?.value === before.value && caretOf(before) : stored.caret);
       return true;
     });
   }
@@ -218,6 +230,25 @@
     notice.hidden = !homeless.length;
     notice.firstChild.textContent = `This ${noun} has no place for what you typed: ${quoted(homeless)}`;
     notice.lastChild.onclick = () => (notice.hidden = true);
+  }
+
+  const edited = new WeakSet();
+  app.addEventListener("input", ({ target }) => edited.add(target), { capture: true });
+
+  // Stores what is typed into the running app, for `keepTyping` in the updated page.
+  function storeTyped() {
+    const active = document.activeElement;
+    const typed = {};
+    for (const field of app.querySelectorAll("input, textarea, select")) {
+      // Outside a form, the app has got a field's value when the user has left the field.
+      const isUnsent = field.form || (field === active && !field.matches("select"));
+      if (isUnsent && edited.has(field) && field.value && ANY_FIELD.test(field.type)) {
+        typed[idOf(field)] = [typed[idOf(field)] ?? [], field.value].flat().join(" ");
+      }
+    }
+    const focused = app.contains(active) ? idOf(active) : undefined;
+    if (!focused && !Object.keys(typed).length) return;
+    sessionStorage.setItem(typedPlace(), JSON.stringify({ typed, focused, caret: caretOf(active) }));
   }
 
   // --- the copy for the next visit --------------------------------------------------------------
@@ -260,7 +291,10 @@
   };
   const observed = { childList: true, characterData: true, subtree: true };
   new MutationObserver(keepSoon).observe(app, observed);
-  addEventListener("pagehide", () => attempt(keep));
+  addEventListener("pagehide", () => {
+    if (root.dataset.raft === "running" && "updating" in root.dataset) attempt(storeTyped);
+    attempt(keep);
+  });
   document.addEventListener("visibilitychange", () => document.hidden && attempt(keep));
   window.lastViewShown = attempt(show); // for boot.mjs
 }

@@ -72,6 +72,7 @@ async function versioned(request, path) {
 
 addEventListener("install", (event) => event.waitUntil(install().catch(giveUp)));
 addEventListener("activate", (event) => event.waitUntil(tellWindows()));
+addEventListener("message", ({ ports }) => ports[0]?.postMessage(VERSION));
 addEventListener("fetch", (event) => {
   const { request } = event;
   const path = request.url.slice(scope.length).replace(/[?#].*/, "");
