@@ -13,6 +13,10 @@ const TIMEOUT = 5000; // for the host's first answer
 // Unlike the browser's own reload, this keeps what is typed (last_view.js).
 export function reload() {
   root.dataset.updating = "";
+  // Firefox takes the focus from a page that it unloads, and the app would save a half-typed edit.
+  for (const kind of ["blur", "focusout", "change"]) {
+    addEventListener(kind, (event) => event.stopImmediatePropagation(), { capture: true });
+  }
   location.reload();
 }
 
