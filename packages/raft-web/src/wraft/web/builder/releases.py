@@ -162,7 +162,7 @@ def _load(reference: str, title: str) -> Any:
     except Exception as error:
         raise BuildError(
             f"{title} cannot be loaded: {error!r}. The State must be a top-level class that uses "
-            "neither wraft.web nor js, and the packages that it imports must be installed here"
+            "neither wraft.web nor js, and all that its module imports must be installed here"
         ) from error
     return state
 
