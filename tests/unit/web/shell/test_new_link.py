@@ -266,10 +266,22 @@ async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_lin
     await devices.restarts(ann)
     await devices.close(eve)
     await devices.reload(away)
-    await away.until(lambda: away.page.is_shown("maybe-old-link"))
+    await away.shows("paused", "ask whether they have a newer link")
 
     await devices.reload(eve)  # She knows of it, and cannot lead.
     newcomer = await devices.add()
     for one in away, newcomer:
         await one.shows("old-link", "Somebody made a new link")
-        assert not one.page.is_shown("maybe-old-link")
+        assert not one.page.is_shown("paused")
+
+
+async def test_someone_whose_partner_leaves_is_told_to_wait_and_not_to_ask_for_a_link(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
+    ann, ben = await meet(devices, 2)
+    await devices.close(ann)
+    await ben.until(lambda: ben.page.is_shown("paused"))
+    assert ben.page.text("paused") == "This document is paused until the others open it again."
+    await devices.reload(ann)
+    await ben.until(lambda: not ben.page.is_shown("paused"))

@@ -73,6 +73,7 @@ class MemberDisplay:
         self._saved_title = ""
         self._is_wrong = False
         """Whether the app is hidden because its state differs from the one that was saved."""
+        self._has_met_others = False
 
     def open(self, *, is_new: bool) -> None:
         """Show the member.
@@ -122,6 +123,7 @@ class MemberDisplay:
             messages.show_briefly(text)
         for text in self._versions.update(status.incompatible):
             messages.show(text)
+        self._has_met_others |= bool(status.connected)
         if status.closed:
             self.invitation.close()
         self.new_link.on_status(status)
@@ -307,14 +309,18 @@ class MemberDisplay:
             class_="banner",
             hidden=not (waits and problem),
         )
-        # Without keepers, nobody may be left to say that this link was replaced.
         is_alone = self.keeping is None and not status.connected and self.panel.majority.offers
-        hint = h.span("If nobody comes, ask whether there is a new link.", class_="quiet")
-        old_link = h.p(hint, class_="banner calm", data_testid="maybe-old-link")
+        advice = f"This {self.document.settings.noun} is paused until the others open it again."
+        if not self._has_met_others:  # Nobody may be left to say that the link was replaced.
+            advice += " If they have it open, ask whether they have a newer link."
+        paused = h.p(h.span(advice, class_="quiet"), class_="banner calm", data_testid="paused")
         return (
             line("problem", notice, "banner halted", "alert"),
             connection,
-            is_alone and not self._is_wrong and self.new_link.can_make(status) and old_link,
+            is_alone
+            and not (problem or self._is_wrong)
+            and self.new_link.can_make(status)
+            and paused,
             self.panel.banners(status),
             self.new_link.banners(status, has_app=self.document.app is not None),
             self.keeping is not None and self._keeper_banner(status, self.keeping),
