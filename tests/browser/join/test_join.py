@@ -163,6 +163,12 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     assert python(ben, "await answer and room.me.name") == "Ben"
     expect(ben.get_by_test_id("invite")).to_be_hidden()
 
+    # Back also leads to the first address, which has no key.
+    assert python(ann, "room.navigate('/sums')\nroom.route") == "/sums"
+    assert ann.url.endswith(f"#{python(ann, 'room.key')}/sums")
+    ann.go_back()
+    ann.wait_for_function("python.runPython('room.route') === '/'")
+
     # The page's loop can still block, and takes anyio's deadlines.
     assert python(ann, "import asyncio\nasyncio.run(asyncio.sleep(0.01, 7))") == 7
     python(ann, "asyncio.get_running_loop().call_at(0, int); None")
@@ -180,6 +186,7 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     python(ben, f"own = await {join}, create=True, link='#/board?room={{key}}')")
     key = python(ben, "own.key")
     assert python(ben, "own.invitation") == f"{elsewhere(guide, 'b')}#/board?room={key}"
+    assert "use its router" in failure(ben, "own.navigate('/sums')")
     assert python(ben, "await own.do.clap()\nown.state.claps") == 1
     assert python(ann, f"(await {join}, key='{key}')).state.claps") == 1
 

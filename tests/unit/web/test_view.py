@@ -118,3 +118,17 @@ def test_people_of_a_visit_answer_questions_follow_links_and_leave() -> None:
     assert (ann.room.route, ben.room.route) == ("/next", "/")
     ann.close()
     assert (ben.room.people, ben.room.name_of("Ann")) == ([], "Ann")
+
+
+def test_a_handler_navigates_as_a_link_does() -> None:
+    def view(_: object, room: Room[Any]) -> h.Child:
+        go = h.button("Go", on_click=lambda: room.navigate("/Zoë 1?a=%20"))
+        return room.route, go, h.a("Link", href=room.link("/ä"))
+
+    ann = Visit(App(Log, view)).open("Ann")
+    ann.click("Go")
+    assert ann.text == "/Zo%C3%AB%201?a=%20 Go Link"
+    ann.click("Link")
+    assert ann.room.route == "/%C3%A4"
+    with pytest.raises(ValueError, match="must start with a slash"):
+        ann.room.navigate("done")

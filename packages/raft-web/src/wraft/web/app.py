@@ -123,6 +123,9 @@ class Room(Protocol[T_co]):
     def link(self, route: str) -> str:
         """The `href` of `route` in this cluster: "#<key>/active"."""
 
+    def navigate(self, route: str) -> None:
+        """Go to `route` from a handler, as a click on its `link` does. Back returns from there."""
+
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         """Title the data: in the browser's tab, in invitations and among this browser's data.
 

@@ -23,6 +23,7 @@ from functools import partial
 from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
+from urllib.parse import quote
 
 from wraft.core import RaftError, Refused
 from wraft.core.state_machine.commands import Guess
@@ -30,6 +31,7 @@ from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
 from wraft.web.optimistic import OptimisticState
+from wraft.web.page.urls import format_fragment
 from wraft.web.view import App, InvalidField, call_handler
 
 if TYPE_CHECKING:
@@ -41,6 +43,7 @@ _Path = tuple[Element, ...]
 """An element, and then those around it."""
 
 _LINK: Final = "#key"
+_UNESCAPED: Final = "!#$%&'()*+,/:;=?@[\\]^{|}"  # by a browser, in a fragment
 _FIELDS: Final = frozenset({"input", "select", "textarea"})
 _INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "span", "strong"})
 
@@ -126,7 +129,7 @@ class Window(Generic[T]):
         elif element.tag == "button" and kind in {None, "submit"}:
             self._submit(path)
         elif (href := str(element.attributes.get("href", ""))).startswith(_LINK):
-            self._room.route = href.removeprefix(_LINK)
+            self._room.navigate(href.removeprefix(_LINK))
         elif href.startswith(("/", "#/")):
             raise LookupError(f"{href!r} leaves this room: write room.link({href.lstrip('#')!r})")
 
@@ -444,7 +447,10 @@ class _Room:
         self.changes = tuple(one for one in self.changes if one is not change)
 
     def link(self, route: str) -> str:
-        return f"{_LINK}{route}"
+        return format_fragment("key", route)
+
+    def navigate(self, route: str) -> None:
+        self.route = quote(self.link(route).removeprefix(_LINK), _UNESCAPED)
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         self._window.title = title or ", ".join(islice(contents, 3))

@@ -82,20 +82,19 @@ class Guest:
         """Choose the cluster, and run its member until it has a state to show."""
         if self._has_bar:  # first, so that no member runs if the page forbids the script
             await self._document.import_view()
-        route = "/"
         if key is not None:
             key = parse_invitation(key)
         elif create:
             key = new_key(self._settings.durability)
         elif not self._settings.link:
-            key, route = _invitation_in_address()
+            key = _invitation_in_address()
         async with AsyncExitStack() as stack:
             if key is None:
                 self.key, create, _ = await stack.enter_async_context(last_or_new(self._settings))
             else:
                 self.key = key
             page: Any = _GuestPage(self._make_state, self._mount, self._refresh)
-            run = partial(self._tab.run, page, route=route, entered=lambda: None)
+            run = partial(self._tab.run, page, entered=lambda: None)
             self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
             try:
                 await asyncio.wait([self._shown], timeout=wait)
@@ -115,10 +114,10 @@ class Guest:
         tab.listeners.add(window, "pageshow", self._on_page_show)
         tab.open(on_poll=self._poll)
         try:
-            ending = await run(self._follow_new_links(), bootstrap=create, take_over=take_over)
+            ending = await run(*self._destination(), bootstrap=create, take_over=take_over)
             while ending is Ending.RESTART and not self._closing:
                 tab.other_tabs.close()
-                ending = await run(self._follow_new_links(), bootstrap=False)
+                ending = await run(*self._destination(), bootstrap=False)
             if self._closing:
                 self._end(f"This {noun} is closed.")
             elif ending is Ending.MOVED:
@@ -133,12 +132,13 @@ class Guest:
         finally:
             tab.close()
 
-    def _follow_new_links(self) -> str:
-        """Return the key to run. The page may go on naming an old one."""
+    def _destination(self) -> tuple[str, str]:
+        """Return the key to run, and the route. The page may go on naming an old key."""
         old, self.key = self.key, self._tab.newest_key(self.key)
         if old != self.key and old in (address := str(location.href)):
             window.history.replaceState(window.history.state, "", address.replace(old, self.key))
-        return self.key
+        fragment = parse_fragment(repair_link(str(location.search), str(location.hash)) or "")
+        return self.key, fragment.route if fragment.key == self.key else "/"
 
     def _end(self, why: str) -> None:
         self.saving, self.problem = "", why
@@ -196,6 +196,12 @@ class Guest:
         page: Any = App(self._make_state, view)()
         page.mount(self, root)
         self._observers.append(page.refresh)
+
+    def navigate(self, route: str) -> None:
+        """See `wraft.web.Room`."""
+        if self._settings.link:
+            raise ValueError("With join(..., link=...) the page has its own routes: use its router")
+        self._room.navigate(route)
 
     async def ask_name(self) -> bool:
         """See `wraft.web.Room`. Without the bar, only the dialogs are put into the page."""
@@ -256,10 +262,10 @@ class Guest:
 
     def _on_hash_change(self, _event: Any) -> None:
         fragment, runner = parse_fragment(str(location.hash)), self._tab.runner
-        if runner is None or fragment.key is None or self._settings.link:
+        if runner is None or self._settings.link:
             return
-        if fragment.key == self.key:
-            runner.set_route(fragment.route)
+        if fragment.key in {None, self.key}:  # Back can lead to an address without a key.
+            runner.set_route(fragment.route if fragment.key else "/")
         else:
             self._messages.show(f"Reload the page to open this other {self._settings.noun}.")
 
@@ -326,8 +332,8 @@ class _GuestDocument(Document):
         return self.object_url(script, "text/javascript")
 
 
-def _invitation_in_address() -> tuple[str | None, str]:
-    """Return the key and the route of the page's address; no key if it is no invitation."""
+def _invitation_in_address() -> str | None:
+    """Return the key in the page's address; None if that is no invitation."""
     query, text = str(location.search), str(location.hash)
     repaired = repair_link(query, text)
     if repaired is None and query == LINK_QUERY:
@@ -335,7 +341,7 @@ def _invitation_in_address() -> tuple[str | None, str]:
     fragment = parse_fragment(repaired or "")
     if fragment.view_key is not None:
         raise CannotJoin("This page cannot open a link to view. Ask for the link to edit.")
-    return fragment.key, "/" if fragment.key is None else fragment.route
+    return fragment.key
 
 
 def _prepare_loop(document: _GuestDocument, *, fast: bool) -> None:

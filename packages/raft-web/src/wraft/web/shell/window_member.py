@@ -15,7 +15,7 @@ from wraft.web.app import Commands, L
 from wraft.web.document import MIN_INTERVAL
 from wraft.web.notices.errors import failed_write, obsolete_change
 from wraft.web.optimistic import OptimisticState
-from wraft.web.page.urls import format_fragment
+from wraft.web.page.urls import format_fragment, parse_fragment
 from wraft.web.presence import MARK, PeopleBar
 
 if TYPE_CHECKING:
@@ -53,6 +53,12 @@ class BaseRoom:
     def link(self, route: str) -> str:
         """The `href` of `route` in this cluster."""
         return format_fragment(self._key, route)
+
+    def navigate(self, route: str) -> None:
+        """Go to `route`, and add it to the browser's history."""
+        location = self._document.window.location
+        location.hash = self.link(route)
+        self.route = parse_fragment(str(location.hash)).route  # "hashchange" comes only later
 
     def local(self, kind: Callable[[], L]) -> L:
         """This window's instance of a class."""

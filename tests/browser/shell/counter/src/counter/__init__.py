@@ -56,6 +56,9 @@ class CounterPage:
             link = self.add("a", root, name)
             link.textContent = name
             link.href = target
+        button = self.add("button", root, "navigate")
+        button.textContent = "navigate"
+        button.addEventListener("click", create_proxy(lambda _event: member.navigate("/Zoë 1")))
 
     def add(self, tag: str, root: JsElement, name: str) -> Any:
         element = document.createElement(tag)
