@@ -144,6 +144,26 @@ def test_a_form_gives_types_and_lists_and_keeps_its_entries(page: Page) -> None:
     expect(page.get_by_label("For off")).not_to_be_checked()
 
 
+def test_what_a_form_gives_can_be_given_back(page: Page) -> None:
+    page.evaluate("python.runPython('plan(); page.refresh()')")
+    day, seats, save = (
+        page.get_by_label("Day"),
+        page.get_by_label("Seats"),
+        page.get_by_text("Save trip"),
+    )
+    save.click()
+    assert calls(page) == [["0026-01-02", "09:30:00", "2026-03-04 18:00:00", [2, 10]]]
+    expect(day).to_have_value("0026-01-02")
+    expect(seats).to_have_values(["2", "10"])
+    page.evaluate("python.runPython('state.trip.update(day=None, seats=[1]); page.refresh()')")
+    expect(day).to_have_value("")
+    expect(seats).to_have_values(["1"])
+    seats.select_option(["1", "10"])
+    change(page, title="Drawn again")
+    save.click()
+    assert calls(page)[1] == ["None", "09:30:00", "2026-03-04 18:00:00", [1, 10]]
+
+
 def test_an_input_method_is_not_disturbed(page: Page, browser_name: str) -> None:
     if browser_name != "chromium":
         pytest.skip("Only Chromium lets a test compose text")

@@ -1,6 +1,7 @@
 """A view with each kind of handler. `test_view.py` changes its state as another person would."""
 
 import asyncio
+from datetime import UTC, date, datetime, time
 from functools import cache, partial
 from types import SimpleNamespace
 from typing import Any
@@ -12,6 +13,7 @@ from wraft.web import html as h
 
 state = SimpleNamespace(rows=["a", "b", "c"], title="Plan", done=False, editing=False, echo="")
 state.joined = state.asking = False
+state.trip = None
 calls: list[object] = []
 
 
@@ -57,6 +59,28 @@ def second_form(*, joined: bool) -> h.Element:
     )
 
 
+def plan() -> None:
+    start = datetime(2026, 3, 4, 18, 0, 59, 123_456, UTC)
+    change(trip={"day": date(26, 1, 2), "at": time(9, 30), "start": start, "seats": [2, 10]})
+
+
+def save_trip(day: date | None, at: time, start: datetime, seats: list[int]) -> None:
+    note([str(day), str(at), str(start), seats])
+    change(trip={"day": day, "at": at, "start": start, "seats": seats})
+
+
+def trip_form(day: date | None, at: time, start: datetime, seats: list[int]) -> h.Element:
+    options = [h.option(seat, value=seat) for seat in (1, 2, 10)]
+    return h.form(
+        h.input(name="day", aria_label="Day", type="date", value=day, max=date(2030, 1, 1)),
+        h.input(name="at", aria_label="Hour", type="time", value=at),
+        h.input(name="start", aria_label="Start", type="datetime-local", value=start, min=start),
+        h.select(options, name="seats", aria_label="Seats", multiple=True, value=seats),
+        h.button("Save trip"),
+        on_submit=save_trip,
+    )
+
+
 async def later() -> None:
     await asyncio.sleep(0)
     change(title="Later")
@@ -85,6 +109,7 @@ def view(state: Any, _room: Any) -> h.Element:
             on_submit=submit,
         ),
         second_form(joined=state.joined),
+        state.trip and trip_form(**state.trip),
         h.button("Edit", on_click=lambda: change(editing=True)),
         h.button("Ask", on_click=lambda: change(asking=True)),
         h.dialog(

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import datetime
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
+from enum import Enum
 from functools import partial
 from typing import Annotated, Any
+from uuid import UUID
 
 import pytest
 from msgspec import Meta, Struct
@@ -107,3 +109,57 @@ def test_a_form_fills_a_command_and_keeps_entries_that_do_not_fit() -> None:
 def test_a_mistake_that_would_be_silent_is_named(element: h.Element, advice: str) -> None:
     with pytest.raises((LookupError, TypeError, ValueError), match=advice):
         window_of(lambda *_: element).click("Go")
+
+
+class Size(Enum):
+    SMALL = "s"
+    LARGE = "l"
+
+
+class Colour(str, Enum):  # noqa: UP042  (its `str()` is not its value)
+    RED = "red"
+
+
+@pytest.mark.parametrize(
+    "value, kind, attributes",
+    [
+        (date(26, 1, 2), date, {"type": "date"}),
+        (None, date | None, {"type": "date"}),
+        (time(9, 30), time, {"type": "time"}),
+        (time(9, 30, 5, 250_000), time, {"type": "time", "step": "0.001"}),
+        (datetime.fromisoformat("2026-01-02T09:30"), datetime, {"type": "datetime-local"}),
+        (datetime(2026, 1, 2, 9, 30, 5, 7, UTC), datetime, {"type": "hidden"}),
+        (timedelta(minutes=90), timedelta, {}),
+        (Decimal("2.5"), Decimal, {"type": "number"}),
+        (UUID(int=7), UUID, {}),
+        (Size.LARGE, Size, {}),
+        (Colour.RED, Colour, {}),
+        ([Size.LARGE], list[Size], {"multiple": True}),
+        (set(), set[Size], {"multiple": True}),
+    ],
+)
+def test_what_a_form_gives_can_be_given_back(
+    value: object, kind: object, attributes: dict[str, object]
+) -> None:
+    got: list[object] = []
+
+    def save(field: object) -> None:
+        got.append(field)
+
+    save.__annotations__ = {"field": kind}
+    options = [h.option(one, value=one) for one in Size]
+    make = partial(h.select, options) if "multiple" in attributes else h.input
+    field = make(name="field", value=value, **attributes)
+    window_of(lambda *_: h.form(field, h.button("Save"), on_submit=save)).click("Save")
+    assert got == [value]
+
+
+def test_a_time_field_gets_only_what_a_browser_accepts() -> None:
+    now = datetime(2026, 1, 2, 9, 30, 5, 123_456, UTC)
+    assert h.input(type="datetime-local", min=now).attributes["min"] == "2026-01-02T09:30"
+    assert h.input(type="time", step=1, max=time(9, 30, 5)).attributes["max"] == "09:30:05"
+
+
+def test_dates_and_enums_are_shown_as_children() -> None:
+    page = h.p(date(2026, 1, 2), " ", time(9, 30), " ", Size.SMALL, " ", Colour.RED)
+    assert window_of(lambda *_: page).text == "2026-01-02 09:30:00 s red"

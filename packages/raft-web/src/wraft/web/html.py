@@ -6,8 +6,8 @@ For example::
 
     h.li(item.text, h.button("Remove", on_click=remove), key=item.id, class_="item")
 
-Positional arguments are children: elements, texts, numbers, and iterables of them. None, True and
-False show nothing. A text is never read as HTML.
+Positional arguments are children: elements, texts, numbers, dates, times, enums, and iterables of
+them. None, True and False show nothing. A text is never read as HTML.
 
 Keyword arguments are attributes. An underscore stands for a dash, and one at the end is dropped:
 `aria_label`, `for_`. None and False leave the attribute out. These have a special meaning:
@@ -19,7 +19,7 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
     A text, or a list of which the false items are left out.
 `value`, `checked`
     The field shows this, unless the user has edited it and no `on_change` or `on_submit` has got
-    that edit yet.
+    that edit yet. `value` takes whatever a form gives, such as a date; None empties the field.
 `autofocus`
     The element gets the focus when it appears with a true value, or changes to another true one.
     Otherwise, if the keyboard's focus is in an element that goes, the nearest control gets it.
@@ -42,18 +42,26 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
 
 from __future__ import annotations
 
+import datetime  # noqa: ICN001  (`dt` is an element)
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from decimal import Decimal
+from enum import Enum
 from functools import cache
 from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
-Child: TypeAlias = "Element | str | float | Decimal | bool | Iterable[Child] | None"
+import msgspec
+
+_Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
+
+Child: TypeAlias = "Element | _Text | Enum | bool | Iterable[Child] | None"
 """What an element can contain, and what a view can return."""
 
 Node: TypeAlias = "Element | str | list[Node] | None"
 """A `Child` as an element stores it. None and lists stay, so their siblings keep their places."""
 
 _FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "modal", "spellcheck")
+_FIELDS: Final = ("input", "option", "select", "textarea")
 _READ_AS_HTML: Final = frozenset({"innerhtml", "outerhtml", "dangerouslysetinnerhtml", "srcdoc"})
 
 
@@ -66,13 +74,15 @@ class Element:
         self.tag = tag
         self.children = nodes(children)
         self.key: str | None = None
-        self.attributes: dict[str, str | float] = {}
+        self.attributes: dict[str, Any] = {}  # texts, numbers, and a list of choices
         self.handlers: dict[str, Any] = {}  # by event: "click"
         for keyword, value in attributes.items():
             name = _attribute_name(keyword)
             if value is None:
                 if name == "autofocus":  # so that its next true value is a change
                     self.attributes[name] = False
+                elif name == "value" and tag in _FIELDS and attributes.get("type") != "checkbox":
+                    self.attributes[name] = ""
                 continue
             if name == "key":
                 self.key = str(value)
@@ -80,17 +90,33 @@ class Element:
                 continue
             elif name.startswith("on-"):
                 self.handlers[name[3:]] = _checked_handler(keyword, value)
-            elif isinstance(value, (str, int, float)):
+            elif isinstance(value, (str, int, float)) and not isinstance(value, Enum):
                 self.attributes[name] = value
-            elif isinstance(value, Decimal):
-                self.attributes[name] = str(value)
-            elif name == "class":
+            elif name == "class" and not isinstance(value, Enum):
                 self.attributes[name] = " ".join(filter(None, value))
+            elif name == "value" and tag == "select" and attributes.get("multiple"):
+                self.attributes[name] = msgspec.to_builtins(list(value))
+            elif (plain := _plain(value, attributes)) is not None:
+                self.attributes[name] = plain
             else:
                 raise TypeError(f"{keyword} of <{tag}> must be a text or a number, not {value!r}")
 
     def __repr__(self) -> str:
         return f"Element({self.tag!r}, {self.children!r}, {self.attributes!r})"
+
+
+def _plain(value: object, attributes: Mapping[str, Any]) -> str | float | None:
+    """Return the text or number that a form converts to `value`; None if there is none."""
+    is_time_field = attributes.get("type") in {"time", "datetime-local"}
+    if is_time_field and isinstance(value, (datetime.datetime, datetime.time)):
+        # A browser rejects a time zone, and seconds unless the field has a `step`.
+        step = str(attributes.get("step") or "")
+        unit = "seconds" if step.isdigit() else "milliseconds" if step else "minutes"
+        return value.replace(tzinfo=None).isoformat(timespec=unit)
+    with suppress(TypeError):
+        if isinstance(plain := msgspec.to_builtins(value), (str, int, float)):
+            return plain
+    return None
 
 
 def nodes(children: Iterable[Child]) -> list[Node]:
@@ -104,8 +130,8 @@ def nodes(children: Iterable[Child]) -> list[Node]:
 def _node(child: Child) -> Node:
     if child is None or isinstance(child, bool):
         return None
-    if isinstance(child, (str, int, float, Decimal)):
-        return str(child)
+    if isinstance(child, (_Text, Enum)):
+        return str(child.value if isinstance(child, Enum) else child)
     if isinstance(child, Iterable) and not isinstance(child, (bytes, Mapping)):
         return nodes(child)
     raise TypeError(f"A page cannot show {child!r}: give an element, a text, a number or a list")

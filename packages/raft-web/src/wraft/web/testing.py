@@ -216,8 +216,9 @@ class Window(Generic[T]):
             return bool(field.attributes.get("checked"))
         options = (one[0] for one in _paths(field.children, ()) if one[0].tag == "option")
         if field.attributes.get("multiple"):
-            chosen = (one for one in options if one.attributes.get("selected"))
-            return [str(one.attributes.get("value", _text(one))) for one in chosen]
+            given = set(map(str, field.attributes.get("value", ())))
+            texts = {str(one.attributes.get("value", _text(one))): one for one in options}
+            return [text for text in texts if text in given or "selected" in texts[text].attributes]
         first = next((one.attributes.get("value", _text(one)) for one in options), "")
         return field.attributes.get("value", first)
 

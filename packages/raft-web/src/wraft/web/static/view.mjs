@@ -70,6 +70,18 @@ function fieldsOf(form, submitter) {
 // For each field: which of the two, what the view has `given`, and what it showed before any edit.
 const fields = new WeakMap();
 
+// A `select` with `multiple` has no property for all chosen values, so it gets this one.
+const CHOICES = {
+  configurable: true,
+  get() {
+    return JSON.stringify(valueOf(this).sort());
+  },
+  set(json) {
+    const values = JSON.parse(json);
+    for (const option of this.options) option.selected = values.includes(option.value);
+  },
+};
+
 function fill(dom, force) {
   const field = fields.get(dom);
   if (!field) return;
@@ -174,6 +186,11 @@ export function mount(root, onEvent) {
 
   function give(dom, name, value, force) {
     if (value === undefined) return void fields.delete(dom);
+    if (dom.type === "select-multiple") {
+      name = "choices";
+      value = JSON.stringify([value].flat().map(String).sort());
+      Object.defineProperty(dom, name, CHOICES);
+    }
     const given = name === "checked" ? Boolean(value) : String(value);
     const before = fields.get(dom);
     fields.set(dom, { name, given, unedited: before ? before.unedited : dom[name] });
