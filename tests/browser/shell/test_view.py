@@ -93,6 +93,15 @@ def test_a_field_follows_the_state_unless_it_has_an_edit(page: Page) -> None:
     expect(title).to_have_value("Party")  # the handler has not taken the edit
 
 
+def test_after_a_failure_typed_text_stays_and_a_checkbox_goes_back(page: Page) -> None:
+    page.get_by_label("Long").fill("my text")
+    page.get_by_label("Stuck").click()
+    change(page, title="Drawn again")
+    assert len(calls(page)) == 2
+    expect(page.get_by_label("Long")).to_have_value("my text")
+    expect(page.get_by_label("Stuck")).not_to_be_checked()
+
+
 def test_a_handler_decides_what_its_field_shows(page: Page) -> None:
     page.get_by_label("Echo").press_sequentially("abc")
     expect(page.get_by_label("Echo")).to_have_value("ABC")

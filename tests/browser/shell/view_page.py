@@ -99,6 +99,8 @@ def view(state: Any, _room: Any) -> h.Element:
         h.input(aria_label="Title", value=state.title, on_change=note),
         h.input(aria_label="Echo", value=state.echo, on_input=lambda t: change(echo=t.upper())),
         h.input(aria_label="Done", type="checkbox", checked=state.done, on_change=note),
+        h.input(aria_label="Long", value="", on_change=lambda _: 1 / 0),
+        h.input(aria_label="Stuck", type="checkbox", checked=False, on_change=lambda _: 1 / 0),
         h.ul(map(row, state.rows)),
         h.form(
             h.input(name="text", aria_label="Text"),

@@ -13,7 +13,7 @@ from uuid import UUID
 import pytest
 from msgspec import Meta, Struct
 
-from wraft.core import Context, command
+from wraft.core import Context, TooLarge, command
 from wraft.web import App, Room
 from wraft.web import html as h
 from wraft.web.testing import Visit, Window
@@ -95,6 +95,17 @@ def test_a_form_fills_a_command_and_keeps_entries_that_do_not_fit() -> None:
     ann.fill("Amount", "10.10")
     ann.click("Split")
     assert ann.text == "Split a 5.05 c 5.05"
+
+
+def test_a_visit_refuses_a_command_that_is_too_large_for_a_page() -> None:
+    ann = window_of(
+        lambda _, room: h.input(
+            aria_label="Name", on_change=lambda name: room.do.split(Decimal(1), [name])
+        )
+    )
+    with pytest.raises(TooLarge):
+        ann.fill("Name", "x" * 300_000)
+    assert not ann.room.state.shares
 
 
 @pytest.mark.parametrize(

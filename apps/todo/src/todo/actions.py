@@ -85,16 +85,15 @@ def save_edit(room: Room[TodoState]) -> None:
     if window.edit is None or too_long(window.edit.text):
         return
     id, old, title = window.edit.id, window.edit.old.title, trim(window.edit.text)
-    window.edit = None
-    if title == old:
-        return
-    if unsaved.forget(room, id):
-        if title:
-            unsaved.retry(room, id, title)
-    elif title:
-        room.do.retitle(id, title, old)
-    else:
-        remove(room, id)
+    if title != old:
+        if unsaved.forget(room, id):
+            if title:
+                unsaved.retry(room, id, title)
+        elif title:
+            room.do.retitle(id, title, old)
+        else:
+            remove(room, id)
+    window.edit = None  # Last, so that the text stays if the change cannot be queued.
 
 
 def remove(room: Room[TodoState], id: str) -> None:

@@ -43,19 +43,18 @@ def test_each_error_has_a_sentence_and_a_hint(error: Exception, sentence: str, h
     "error, text",
     [
         (errors.Overloaded("inputs", 5), "not saved: too many changes are waiting."),
-        (errors.OutcomeUnknown("expired"), "nobody knows whether it was saved."),
-        (errors.TooLarge("the command has 9 bytes"), "it is too large: the command has 9 bytes"),
-        (
-            errors.CommandFailed("no such item."),
-            "was refused, so nothing has changed: no such item.",
-        ),
-        (errors.Stopped("stopped"), "Reload"),
-        (errors.RaftError("strange"), "unexpected error: strange."),
-        (ValueError(), "unexpected error: ValueError."),
+        (errors.OutcomeUnknown("expired"), "not certain that this change was saved."),
+        (errors.TooLarge("the command has 9 bytes"), "it is too large. Shorten it"),
+        (errors.StorageFailed("the storage refused the command"), "storage is full or blocked."),
+        (errors.QuotaExceeded("the state has 9 bytes"), "Delete something"),
+        (errors.CommandFailed("KeyError: 3."), "Details for its developer: KeyError: 3."),
+        (errors.Stopped("not started"), "Copy what you typed, then reload"),
+        (ValueError(), "Details for its developer: ValueError."),
     ],
 )
 def test_every_error_has_a_sentence(error: Exception, text: str) -> None:
     sentence = failed_write(error)
     assert text in sentence
+    assert "developer" in sentence or str(error) not in sentence
     assert sentence.endswith(".")
     assert ".." not in sentence

@@ -110,7 +110,7 @@ async def test_failures_are_messages(window: Browser) -> None:
     for _ in range(2):
         window.app.member.propose(Add(13))
     await window.until(lambda: "(2 times)" in "".join(window.messages))
-    assert window.messages[0].startswith("This change was refused, so nothing has changed: ")
+    assert window.messages[0].startswith("The app could not make this change. ")
     assert window.messages[0].endswith("(2 times)")
     window.transport_event(NotAuthenticated("b"))
     assert "somebody changes messages" in window.messages[-1]

@@ -10,10 +10,11 @@ import pytest
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Context, command
 from wraft.core.config import Config
-from wraft.core.errors import CommandFailed, RaftError, Stopped
+from wraft.core.errors import CommandFailed, RaftError, Stopped, TooLarge
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.observability.events import Event, RoleChanged
+from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import until
@@ -94,6 +95,19 @@ async def test_an_unknown_command_is_a_type_error(
     with pytest.raises(TypeError):
         member.propose("add three")
     assert [type(error) for error in failures] == [CommandFailed], "the user learns of it"
+
+
+async def test_a_command_that_is_too_large_ends_the_handler_with_plain_words(
+    html: FakePage,
+) -> None:
+    storage, transport = MemoryStorage(), MemoryNetwork().transport()
+    async with Node(KeyValue(), node_id="a", storage=storage, transport=transport) as node:
+        member = make_member(html, node, keeps_refused=True)
+        with pytest.raises(TooLarge):
+            member.propose(Put("key", "x" * 300_000))
+    assert html.lines == [
+        "This change was not saved: it is too large. Shorten it, or split it into several parts."
+    ]
 
 
 async def test_a_stopped_member_fails_like_others(

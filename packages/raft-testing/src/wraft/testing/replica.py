@@ -2,6 +2,7 @@
 
 from typing import Any, Generic, TypeVar, overload
 
+from wraft.core.driver.proposals import require_proposable
 from wraft.core.errors import CommandFailed, StateMistake
 from wraft.core.mistakes import StateChecks
 from wraft.core.state_machine.commands import Call
@@ -73,13 +74,14 @@ class Replica(Generic[S]):
         :raises Refused: the command has raised it
         :raises CommandFailed: it or a timer has raised something else, which is the cause
         :raises StateMistake: members would differ after this command, or differ already
-        :raises TypeError: the state does not take this command
+        :raises TypeError, TooLarge: the state does not take this command, or no member would
         :raises ValueError: ``sender`` is empty
         """
         if not sender:
             raise ValueError('only a timer has the sender "": let it run with advance')
         machine = self.machine
         data = machine.encode_command(command)
+        require_proposable(data, sender)
         if (needed := machine.version_needed_by(command)) > machine.version:
             raise TypeError(f"{command!r} needs version {needed}, not {machine.version}")
         number, self._next = self._next, self._next + 1

@@ -103,7 +103,8 @@ class Room(Protocol[T_co]):
         after earlier ones.
 
         Awaiting it raises `wraft.core.Refused`, or another `wraft.core.RaftError`. The shell also
-        shows this to the user, unless the app does: see `App.keeps_refused`.
+        shows this to the user, unless the app does: see `App.keeps_refused`. If the command cannot
+        even wait, for example because it is too large, the call itself raises.
         """
 
     @property

@@ -144,40 +144,27 @@ def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = Fal
 
 # --- changes --------------------------------------------------------------------------------------
 
-_SENTENCES: Final[tuple[tuple[type[errors.RaftError], str], ...]] = (
-    (
-        errors.Overloaded,
-        "This change was not saved: too many changes are waiting. Try again in a moment.",
+_NOT_SAVED: Final[dict[type[errors.RaftError], str]] = {
+    errors.TooLarge: "it is too large. Shorten it, or split it into several parts.",
+    errors.Overloaded: "too many changes are waiting. Try again when they are saved.",
+    errors.StorageFailed: "this browser's storage is full or blocked. Free some space and retry.",
+    errors.QuotaExceeded: "there is no room for more. Delete something, then try again.",
+    errors.ClusterVersionTooLow: (
+        "another device still shows an older version of this page. Reload the page there, then "
+        "try again."
     ),
-    (
-        errors.OutcomeUnknown,
-        (
-            "This change has waited for so long that nobody knows whether it was saved. "
-            "Look before you repeat it."
-        ),
-    ),
-    (errors.TooLarge, "This change was not saved, because it is too large: {error}."),
-    (
-        errors.ClusterVersionTooLow,
-        (
-            "This change was not saved: another device still shows an older version of this page. "
-            "Reload the page there, then try again."
-        ),
-    ),
-    (errors.CommandFailed, "This change was refused, so nothing has changed: {error}."),
-    (
-        errors.Stopped,
-        "This change was not saved: this device takes no part any more. Reload the page.",
-    ),
-)
+    errors.Stopped: "this device has stopped. Copy what you typed, then reload the page.",
+}
 
 
 def failed_write(error: BaseException) -> str:
     """A sentence about a proposal that failed with `error`."""
-    for kind, text in _SENTENCES:
+    if isinstance(error, errors.OutcomeUnknown):
+        return "It is not certain that this change was saved. Check before you repeat it."
+    for kind, reason in _NOT_SAVED.items():
         if isinstance(error, kind):
-            return text.format(error=error_text(error))
-    return f"This change failed with an unexpected error: {error_text(error)}."
+            return f"This change was not saved: {reason}"
+    return f"The app could not make this change. Details for its developer: {error_text(error)}."
 
 
 def obsolete_change(command: object, *, is_unknown: bool) -> str:

@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
-from wraft.core import StorageFull, Superseded
+from wraft.core import RaftError, StorageFull, Superseded
 from wraft.storage.localstorage import keys_under
 from wraft.web import html as h
 from wraft.web.page.messages import Question, button
@@ -186,7 +186,8 @@ class OldVersions:
 
         def add() -> None:
             for _, command in items():  # Again: somebody may have added them meanwhile.
-                room.propose(command)
+                with suppress(RaftError):  # The room has shown it.
+                    room.propose(command)
 
         names = [f"“{text}”" for text, _ in items()]
         if not names:

@@ -175,7 +175,7 @@ class WindowMember(BaseRoom):
     def propose(self, command: Any) -> asyncio.Future[Any]:
         """Replicate `command`. The call starts it.
 
-        :raises TypeError: `command` is no command of the app's state
+        :raises RaftError, TypeError: it was not queued, and the user has been told
         """
         self._on_propose()
         future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
@@ -191,11 +191,9 @@ class WindowMember(BaseRoom):
 
         try:
             self._node.enqueue(command, done)
-        except RaftError as error:
-            done(error)
-        except TypeError as error:  # Also a user can cause it: by text with half of an emoji.
-            self._on_failure(CommandFailed(str(error)))
-            raise
+        except (RaftError, TypeError) as error:  # A user can cause both: by half of an emoji, too.
+            self._on_failure(error if isinstance(error, RaftError) else CommandFailed(str(error)))
+            raise  # This ends the handler before it clears or closes the field with the text.
         return future
 
     def _on_end(self, outcome: Any) -> None:

@@ -224,8 +224,9 @@ export function mount(root, onEvent) {
     typedIn = target;
     const failed = onEvent(node.id, kind, JSON.stringify(value), event, form);
     typedIn = undefined;
-    if (failed) return; // what the user has typed stays
-    form?.reset();
+    // What the user has typed stays, but a choice that was not taken must not look saved.
+    if (!failed) form?.reset();
+    else if (!isBox(target) && !target.matches("select")) return;
     for (const field of delivered) fill(field, true);
   }
 
