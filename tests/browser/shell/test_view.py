@@ -94,7 +94,8 @@ def test_a_field_follows_the_state_unless_it_has_an_edit(page: Page) -> None:
 
 
 def test_after_a_failure_typed_text_stays_and_a_checkbox_goes_back(page: Page) -> None:
-    page.get_by_label("Long").fill("my text")
+    page.get_by_label("Long").press_sequentially("my text")
+    page.keyboard.press("Tab")
     page.get_by_label("Stuck").click()
     change(page, title="Drawn again")
     assert len(calls(page)) == 2

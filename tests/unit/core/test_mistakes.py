@@ -2,6 +2,7 @@
 
 import cProfile
 import inspect
+import io
 import logging
 import os
 import random
@@ -10,7 +11,9 @@ import sys
 import threading
 import time
 import uuid
+import zoneinfo
 from collections import defaultdict
+from contextlib import suppress
 from dataclasses import dataclass, field, make_dataclass
 from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
@@ -439,3 +442,40 @@ def test_a_wrong_argument_and_a_command_that_only_fails_are_named() -> None:
         Replica(Till()).propose(Till.sell("1"))  # type: ignore[arg-type]  # the mistake
     with pytest.raises(AssertionError, match="no effect; one raised KeyError: 1"):
         check_state(Till, Till.sell(1))
+
+
+# A zone's file with one rule, so that these tests need no database.
+ZONE = zoneinfo.ZoneInfo.from_file(
+    io.BytesIO(b"TZif" + bytes(35) + b"\1\0\0\0\4" + bytes(6) + b"UTC\0"), "Etc/Test"
+)
+ZONES = {"office": ZONE}
+
+
+class Diary(Struct):
+    hour: int = 0
+
+    @command
+    def by_name(self, context: Context) -> None:
+        with suppress(zoneinfo.ZoneInfoNotFoundError):
+            self.hour = datetime.fromtimestamp(context.now, zoneinfo.ZoneInfo("Asia/Tokyo")).hour
+
+    @command
+    def by_constant(self, context: Context) -> None:
+        self.hour = datetime.fromtimestamp(context.now, ZONE).hour
+
+    @command
+    def by_table(self, context: Context) -> None:
+        self.hour = datetime.fromtimestamp(context.now, ZONES["office"]).hour
+
+
+@pytest.mark.parametrize("name", ["by_name", "by_constant", "by_table"])
+def test_a_command_must_not_use_the_machines_time_zone_database(name: str) -> None:
+    before = zoneinfo.TZPATH
+    try:
+        zoneinfo.reset_tzpath(["/usr/share/zoneinfo"])
+        with pytest.raises(StateMistake, match=r"test_mistakes.py:\d+.*Pin tzdata.*reset_tzpath"):
+            Replica(Diary()).propose(getattr(Diary, name)())
+        zoneinfo.reset_tzpath([])
+        Replica(Diary()).propose(getattr(Diary, name)())
+    finally:
+        zoneinfo.reset_tzpath(before)

@@ -11,6 +11,7 @@ import sys
 from collections import deque
 from collections.abc import Mapping
 from dataclasses import is_dataclass
+from datetime import tzinfo
 from functools import lru_cache
 from itertools import count
 from types import CodeType, FrameType
@@ -37,6 +38,10 @@ _FORBIDDEN: Final = {
 _ZONE: Final = (
     "uses this device's time zone, which differs between members. Store context.now and convert "
     "it in the view, or name a zone: datetime.fromtimestamp(context.now, UTC)"
+)
+_ZONE_RULES: Final = (
+    "uses this machine's time zone database, which differs between members. Pin tzdata in your "
+    "dependencies, and call zoneinfo.reset_tzpath([]) at the top of the State's module"
 )
 _FORBIDDEN_WITH: Final = {
     **dict.fromkeys(("time.localtime", "time.ctime", "time.mktime"), (1, _ZONE)),
@@ -92,6 +97,15 @@ class Watch:
                     f"{what} has changed. No snapshot has it, so members differ after a restart. "
                     "Make it a field of the State"
                 )
+        # A profile function does not see the call of a class, so look for its name.
+        places = [
+            what for what, one in self._variables.items() if "zoneinfo.ZoneInfo" in str(one[2])
+        ]
+        places += [
+            f"{c.co_filename}:{c.co_firstlineno}" for c in self.ran if "ZoneInfo" in c.co_names
+        ]
+        if places and getattr(sys.modules.get("zoneinfo"), "TZPATH", ()):
+            self.mistake = self.mistake or f"{places[0]} {_ZONE_RULES}"
 
     def _on_event(self, frame: FrameType, event: str, called: Any) -> None:
         if event == "c_call":
@@ -199,6 +213,6 @@ def _picture(value: Any) -> object:
     """Return something that differs after the value has changed; None for functions and such."""
     if isinstance(value, random.Random):
         return None if isinstance(value, random.SystemRandom) else value.getstate()
-    if isinstance(value, _VARIABLE | Struct) or is_dataclass(type(value)):
+    if isinstance(value, _VARIABLE | Struct | tzinfo) or is_dataclass(type(value)):
         return repr(value)
     return None

@@ -165,7 +165,15 @@ def app_program(
     """Return the wheels that an app needs beside those of the shell, and what it imports."""
     needed = [wheel for wheel in house.select([distribution], wheels) if wheel not in shell]
     own = (one for one in needed if parse_wheel_filename(one.name)[0] == canonical(distribution))
-    return Program(needed, [statement for wheel in own for statement in imports_of(wheel)])
+    imports = [statement for wheel in own for statement in imports_of(wheel)]
+    if any(statement.split()[1] == "zoneinfo" for statement in imports):
+        if not any(wheel.name.startswith("tzdata-") for wheel in needed):
+            raise BuildError(
+                f"{distribution} imports zoneinfo, but a page has no time zone database. Pin "
+                "tzdata in dependencies, and call zoneinfo.reset_tzpath([]) so that bots use it too"
+            )
+        imports.append("import zoneinfo; zoneinfo.ZoneInfo('UTC')")  # This imports more modules.
+    return Program(needed, imports)
 
 
 def write_python(
