@@ -5,7 +5,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 WALL_CLOCK = re.compile(
-    r"time\.time\b|time_ns\(|datetime\.(?:now|today|utcnow|fromtime)"
+    r"(?<!date)time\.time\b|time_ns\(|datetime\.(?:now|today|utcnow|fromtime)"
     r"|Date\.now|new Date\b|\bDate\.new\b"
 )
 ALLOWED = {
