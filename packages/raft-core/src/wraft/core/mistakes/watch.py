@@ -104,7 +104,7 @@ class Watch:
         places += [
             f"{c.co_filename}:{c.co_firstlineno}" for c in self.ran if "ZoneInfo" in c.co_names
         ]
-        if places and getattr(sys.modules.get("zoneinfo"), "TZPATH", ()):
+        if places and getattr(sys.modules.get("zoneinfo"), "TZPATH", None):
             self.mistake = self.mistake or f"{places[0]} {_ZONE_RULES}"
 
     def _on_event(self, frame: FrameType, event: str, called: Any) -> None:
