@@ -214,7 +214,7 @@ class Dice(Struct):
     throws: list[float] = []
 
     def apply(self, command: bool) -> None:
-        self.throws.append(random.random() if command else 1)
+        self.throws.append(random.random() if command else 1.0)
 
 
 async def test_a_mistake_of_the_state_fails_the_command_that_makes_it(tmp_path: Path) -> None:
