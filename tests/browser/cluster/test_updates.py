@@ -266,7 +266,7 @@ def test_a_tab_says_that_its_host_is_behind_and_updates_when_that_has_caught_up(
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("world", ["devices"], indirect=True)
-def test_a_bot_that_holds_the_votes_continues_after_its_own_update(
+def test_an_outdated_bot_that_holds_the_votes_still_saves_changes(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     host = world.host()
@@ -281,7 +281,8 @@ def test_a_bot_that_holds_the_votes_continues_after_its_own_update(
     bot.wait_for(missing_release=2)
     ann.shows(2, *LIST)
     ann.save("Taxi")
-    expect(ann.by_id("saving")).to_have_text("Changes wait here. The others need an update.")
+    ann.shows(2, *LIST, "4 Taxi")
+    expect(ann.by_id("saving")).to_contain_text("Saved on")
     bot.stop()
     world.start_bot(bot, 2, monkeypatch)
     wait_until(lambda: bot.status.get("leader"))

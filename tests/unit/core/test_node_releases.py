@@ -16,8 +16,10 @@ from tests.unit.core.test_keepers import CONFIG, People
 from tests.waiting import eventually
 from wraft.core import Node, Refused, Viewer, prepare_bootstrap
 from wraft.core.errors import MissingRelease
+from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.releases import releases_of
+from wraft.core.types import CLOSED
 
 ONE = Code()
 TWO = Code(earliest=2000)
@@ -249,6 +251,32 @@ async def test_imported_data_begins_a_cluster_with_its_release(builds: Builds) -
     async with devices.open("ann", two) as ann:
         await enter(ann, two.delete(-1))
         assert data_of(ann.state) == ([(8, "Typo", 26)], 8)
+
+
+async def test_a_survivor_with_newer_code_keeps_the_data(builds: Builds) -> None:
+    devices, one, two = Devices(), builds.build(ONE), builds.build(ONE, TWO)
+    async with devices.open("ann", one) as ann, devices.open("ben", one), devices.open("cem", one):
+        await eventually(lambda: len(ann.status().voters) == 3)
+        await enter_three(ann)
+    await force_new_cluster(devices.storages["ann"], "ann", others_are_gone_for_ever=True)
+    async with devices.open("ann", two) as ann:
+        assert isinstance(await enter(ann, two.save("Typo", 26)), Refused)
+        assert data_of(ann.state) == THREE
+
+
+async def test_newer_code_continues_a_cluster_that_was_closed_before_it(builds: Builds) -> None:
+    devices, successor = Devices(), MemoryStorage()
+    two = builds.build(ONE, replace(TWO, renames=1))
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await enter_three(ann)
+        await ann.admin.set_metadata({CLOSED: b""})
+    async with devices.open("ann", two) as ann:
+        await eventually(lambda: ann.status().closed)
+        await ann.admin.prepare_successor(successor, cluster="next", metadata={})
+    devices.storages["ann"] = successor
+    async with devices.open("ann", two) as ann:
+        assert isinstance(await enter(ann, two.save("Typo", 26)), Refused)
+        assert data_of(ann.state) == THREE
 
 
 async def test_a_viewer_names_the_release_that_it_lacks(builds: Builds) -> None:

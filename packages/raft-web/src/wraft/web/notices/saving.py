@@ -143,8 +143,11 @@ SENTENCES: Final = (
         Saving(Level.HALTED, "Changes may be missing.", "Open the other devices."),
     ),
     Row(
-        "no voter can apply the log",  # such as a bot that lacks the release of this page
-        lambda now: set() < {*now.status.voters} <= {*now.status.outdated_members},
+        "without a leader, because no voter can apply the log",
+        lambda now: (
+            now.status.leader is None
+            and set() < {*now.status.voters} <= {*now.status.outdated_members}
+        ),
         Saving(Level.HALTED, _WAIT, "The others need an update."),
     ),
     Row(
