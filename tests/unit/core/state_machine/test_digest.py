@@ -5,13 +5,14 @@ import sys
 from collections import OrderedDict
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta, timezone
-from enum import StrEnum
+from enum import Enum, StrEnum
 from math import inf, nan
-from typing import Any
+from types import GenericAlias
+from typing import Any, Literal
 
 import msgspec
 import pytest
-from msgspec import UNSET, Struct, UnsetType
+from msgspec import UNSET, Struct, UnsetType, defstruct
 
 from wraft.core import Context, command
 from wraft.core.state_machine.digest import digest_of
@@ -89,8 +90,8 @@ def test_the_digest_is_the_same_in_every_python() -> None:
     """This file also runs in Pyodide."""
     digest = digest_of(example())
     assert (digest.layout.hex(), digest.value.hex()) == (
-        "fed78d889a021ca183f5c2e8d00ec69b",
-        "4ff436ea18895aaa484a90171bbd9546",
+        "b89067546546e7342f8337bc86e9b846",
+        "f77c76fd5f1eb596365bce36738b259d",
     )
 
 
@@ -167,3 +168,41 @@ def test_another_program_has_another_layout() -> None:
     assert first == layout(("a", int), name="Renamed")
     others = {layout(("a", str)), layout(("a", int), ("b", int)), layout(("a", int), version=1)}
     assert len({first, *others}) == 4
+
+
+def differing_parts(*programs: tuple[Any, object]) -> set[str]:
+    """Return what a replay would report of two States with one field, of this type and value."""
+    states = [defstruct("Zoo", [("field", kind)])(value) for kind, value in programs]
+    one, other = (digest_of(state).parts for state in states)
+    return {name.split()[0] for name in one.keys() & other.keys() if one[name] != other[name]}
+
+
+class Fish(Struct, tag="fish"):
+    fins: int
+
+
+class NamedFish(Struct, tag="fish"):
+    fins: int
+    name: str = ""
+
+
+@pytest.mark.parametrize("fins, differing", [(1, set()), (2, {"field"})])
+@pytest.mark.parametrize("other", [None, Cat])
+def test_a_new_field_in_a_union_leaves_the_others_compared(
+    other: Any, fins: int, differing: set[str]
+) -> None:
+    old = GenericAlias(list, Fish | other), [Fish(1)]
+    new = GenericAlias(list, NamedFish | other), [NamedFish(fins)]
+    assert differing_parts(old, new) == differing
+
+
+@pytest.mark.parametrize(
+    "old, new",
+    [
+        ((Literal["new", "done"], "done"), (Literal["new", "closed"], "closed")),
+        ((Enum("Old", {"A": "a"}), "a"), (Enum("New", {"A": "b"}), "b")),
+        ((list[Fish | None], [Fish(1), Fish(2)]), (list[Fish | int], [Fish(1), 2])),
+    ],
+)
+def test_a_field_whose_type_has_changed_may_be_migrated(old: Any, new: Any) -> None:
+    assert not differing_parts(old, new)

@@ -28,7 +28,7 @@ _EXACT: Final = frozenset({str, int, bool, bytes, type(None)})
 """Equal values of these types have equal bytes."""
 _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
-_MAX_PATH: Final = 6
+_MAX_PATH: Final = 8
 """Deeper values are not split by their fields, or a tree would have a column for each node."""
 
 
@@ -91,25 +91,41 @@ def _columns(
 ) -> Iterator[tuple[str, Sequence[Any]]]:
     """Split values of one type by their fields. A column's name has its path and its type."""
     classes = set(map(type, items)) if len(path) < _MAX_PATH else set()
-
-    def all_are(expected: Any) -> bool:
-        return bool(classes) and all(issubclass(each, expected) for each in classes)
-
-    if isinstance(kind, inspect.StructType | inspect.DataclassType) and all_are(
-        get_origin(kind.cls) or kind.cls
-    ):
+    expected = _split_classes(kind)
+    fits = bool(classes) and all(issubclass(each, expected) for each in classes)
+    if isinstance(kind, inspect.StructType | inspect.DataclassType) and fits:
         for field in kind.fields:
             column = list(map(attrgetter(field.name), items))
             yield from _columns(column, field.type, *path, field.encode_name)
-    elif isinstance(kind, inspect.DictType) and all_are(dict):
+    elif isinstance(kind, inspect.DictType) and fits:
         yield " ".join((*path, "{keys}", _describe(kind.key_type))), list(map(list, items))
         values = [value for item in items for value in item.values()]
         yield from _columns(values, kind.value_type, *path, "{values}")
-    elif isinstance(kind, inspect.ListType | inspect.VarTupleType) and all_are(list | tuple):
+    elif isinstance(kind, inspect.ListType | inspect.VarTupleType) and fits:
         yield " ".join((*path, "[lengths]")), list(map(len, items))
         yield from _columns(list(chain.from_iterable(items)), kind.item_type, *path, "[items]")
+    elif isinstance(kind, inspect.UnionType) and classes and any(map(_split_classes, kind.types)):
+        # With other members, ``migrate`` may have moved values between them: nothing is compared.
+        path = (*path, _kinds(kind))
+        members = {cls: _kinds(member) for member in kind.types for cls in _split_classes(member)}
+        names = {one: next(filter(None, map(members.get, one.__mro__)), "") for one in classes}
+        yield " ".join((*path, "(members)")), [names[type(item)] for item in items]
+        yield " ".join((*path, _describe(kind))), [item for item in items if not names[type(item)]]
+        for name, member in sorted({_kinds(one): one for one in kind.types}.items()):
+            column = [item for item in items if names[type(item)] == name]
+            yield from _columns(column, member, *path, name)
     elif items:
         yield " ".join((*path, _describe(kind))), items
+
+
+def _split_classes(kind: inspect.Type) -> tuple[type, ...]:
+    """Return the classes of the values of this type, if ``_columns`` splits them."""
+    match kind:
+        case inspect.StructType() | inspect.DataclassType():
+            return (get_origin(kind.cls) or kind.cls,)
+        case inspect.ListType() | inspect.VarTupleType():
+            return list, tuple
+    return (dict,) if isinstance(kind, inspect.DictType) else ()
 
 
 def _hash(data: bytes) -> bytes:
@@ -171,7 +187,7 @@ def _describe(kind: inspect.Type) -> str:
     """Describe a type with each class in it, but not by its name: a module may be ``__main__``."""
     classes = {
         " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
-        + f" {getattr(node, 'tag', None)}"
+        + f" {_kinds(node)}"
         for node in types_in(kind)
         if hasattr(node, "fields")
     }
@@ -179,8 +195,16 @@ def _describe(kind: inspect.Type) -> str:
 
 
 def _kinds(node: inspect.Type) -> str:
-    parts = () if hasattr(node, "fields") else sorted(map(_kinds, _children(node)))
-    return f"{type(node).__name__}[{','.join(parts)}]"
+    match node:
+        case inspect.LiteralType():
+            parts = map(ascii, node.values)
+        case inspect.EnumType():
+            parts = map(ascii, [member.value for member in node.cls])
+        case _ if hasattr(node, "fields"):
+            parts = map(ascii, [getattr(node, "tag", None)])
+        case _:
+            parts = map(_kinds, _children(node))
+    return f"{type(node).__name__}[{','.join(sorted(parts))}]"
 
 
 def types_in(kind: Any) -> list[inspect.Type]:
