@@ -311,6 +311,21 @@ def test_code_beside_the_states_package_is_refused(project: Project) -> None:
     assert "Releases need a package" in project.refusal()
 
 
+@pytest.mark.parametrize(
+    "expression, name",
+    [
+        ("open(__file__ + '.txt')", "__file__"),
+        ("Shop.__doc__", "__doc__"),
+        ("__import__('store.page')", "__import__"),
+    ],
+)
+def test_code_that_a_copy_would_run_differently_is_refused(
+    project: Project, expression: str, name: str
+) -> None:
+    project.edit({"from datetime": f"def lookup():\n    return {expression}\nfrom datetime"})
+    assert f"store/state.py uses {name}" in project.refusal()
+
+
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
     project.edit({"store.state import": "wraft.core.state_machine.keyvalue import KeyValue as"})

@@ -41,6 +41,10 @@ _HEADER: Final = """\
 # mypy: ignore-errors
 """
 
+_INTROSPECTION: Final = re.compile(
+    r"\b(__(doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
+)
+
 
 def make_release(app: App, say: Say) -> None:
     """Check the app's releases, and add one if its State differs from the latest.
@@ -74,9 +78,7 @@ def make_release(app: App, say: Say) -> None:
     is_same_class = bool(index) and index[-1][1] == reference
     if is_same_class and is_same_code(files, read_release(folder / f"r{number - 1}")):
         return
-    for name in re.findall(r"^ *(?:from|import) (\w+)", "".join(files.values()), re.MULTILINE):
-        if (source / name).is_dir() or (source / f"{name}.py").is_file():
-            raise BuildError(f"The State imports {name}: move that into {package} to have it saved")
+    _check_code(files, package)
     files = {name: _HEADER + text for name, text in files.items()}
     with tempfile.TemporaryDirectory() as scratch:
         copy = Path(scratch, "_new_release")
@@ -129,6 +131,22 @@ def _check_state(state: Any) -> None:
             f"The app must start with the same state as `{name}()` ({found}). Put the initial "
             "values into the defaults of its fields, and use no clock or random numbers there"
         )
+
+
+def _check_code(files: Mapping[str, str], package: Path) -> None:
+    """Refuse what would behave differently in the copy, or reach code that is not copied."""
+    for path, text in files.items():
+        for name in re.findall(r"^ *(?:from|import) (\w+)", text, re.MULTILINE):
+            if (package.parent / name).is_dir() or (package.parent / f"{name}.py").is_file():
+                raise BuildError(
+                    f"The State imports {name}: move that into {package} to have it saved"
+                )
+        if found := _INTROSPECTION.search(text):
+            raise BuildError(
+                f"{path} uses {found[0]}, which would behave differently in the saved copy of the "
+                "State. Write data and texts as Python constants, and use `import` statements. If "
+                "only the view needs it, move it to another module"
+            )
 
 
 def _read_index(folder: Path) -> list[tuple[str, str, str]]:
