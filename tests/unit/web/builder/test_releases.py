@@ -316,6 +316,7 @@ def test_code_beside_the_states_package_is_refused(project: Project) -> None:
     [
         ("open(__file__ + '.txt')", "__file__"),
         ("Shop.__doc__", "__doc__"),
+        ("__name__", "__name__"),
         ("__import__('store.page')", "__import__"),
     ],
 )
@@ -324,6 +325,33 @@ def test_code_that_a_copy_would_run_differently_is_refused(
 ) -> None:
     project.edit({"from datetime": f"def lookup():\n    return {expression}\nfrom datetime"})
     assert f"store/state.py uses {name}" in project.refusal()
+
+
+@pytest.mark.parametrize(
+    "view, name",
+    [
+        ("store.state.RULES['tax'] = abs", "RULES"),
+        ("store.state.LIMIT = 2", "LIMIT"),
+        ("store.state.Rule.known.append(1)", "Rule.known"),
+    ],
+)
+def test_a_view_that_changes_the_states_module_is_refused(
+    project: Project, view: str, name: str
+) -> None:
+    tables = "RULES = {}\nLIMIT = 1\nclass Rule:\n    known = []\n"
+    project.edit({"from datetime": f"{tables}from datetime"})
+    project.build()
+    with (project.package / "page.py").open("a") as page:
+        page.write(f"import store.state\n{view}\n")
+    assert f"store.state.{name} is missing or different" in project.refusal()
+
+
+def test_a_helper_that_the_copy_would_lose_with_the_view_is_refused(project: Project) -> None:
+    helper = "from wraft.web import html\nclass Price:\n    def show(self):\n        html.p()\n"
+    (project.package / "prices.py").write_text(helper)
+    user = "from store import prices\ndef price():\n    return prices.Price()\n"
+    project.edit({"from datetime": f"{user}from datetime"})
+    assert "store.prices.Price is missing or different" in project.refusal()
 
 
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:

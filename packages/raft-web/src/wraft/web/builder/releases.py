@@ -6,6 +6,7 @@ This imports the app, so `inspection` runs it in another process.
 from __future__ import annotations
 
 import hashlib
+import importlib
 import json
 import pkgutil
 import re
@@ -15,6 +16,7 @@ import sys
 import tempfile
 from collections.abc import Mapping
 from pathlib import Path
+from types import ModuleType
 from typing import Any, Final
 from unittest.mock import MagicMock
 
@@ -43,6 +45,7 @@ _HEADER: Final = """\
 
 _INTROSPECTION: Final = re.compile(
     r"\b(__(doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
+    r"|__subclasses__|(?<!getLogger\()(?<!\.)__name__(?! == '__main__')"
 )
 
 
@@ -77,6 +80,7 @@ def make_release(app: App, say: Say) -> None:
     files, number = extract(kind.__module__, package), len(index) + 1
     is_same_class = bool(index) and index[-1][1] == reference
     if is_same_class and is_same_code(files, read_release(folder / f"r{number - 1}")):
+        _compare_modules(files, f"{package.name}.{FOLDER}.r{number - 1}")
         return
     _check_code(files, package)
     files = {name: _HEADER + text for name, text in files.items()}
@@ -87,6 +91,7 @@ def make_release(app: App, say: Say) -> None:
             (copy / name).write_text(text, encoding="utf-8", newline="\n")
         sys.path.append(scratch)
         new = _load(f"{copy.name}.{reference}", "The copy of the State, which has no view code,")
+        _compare_modules(files, copy.name)
         check_migration(earlier, new, say)
         shutil.copytree(copy, folder / f"r{number}")
     checksum = _checksum(reference, files)
@@ -147,6 +152,43 @@ def _check_code(files: Mapping[str, str], package: Path) -> None:
                 "State. Write data and texts as Python constants, and use `import` statements. If "
                 "only the view needs it, move it to another module"
             )
+
+
+def _compare_modules(files: Mapping[str, str], prefix: str) -> None:
+    """Refuse a copy that lacks something which the view's code gives to the State's modules."""
+    for path, text in files.items():
+        name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+        if not text.removeprefix(_HEADER) or name not in sys.modules:
+            continue
+        module, copy = sys.modules[name], importlib.import_module(f"{prefix}.{name}")
+        ours, saved = _variables(module), _variables(copy)
+        others = "".join(files[other] for other in files if other != path)
+        lost = [key for key in saved if ours.get(key, saved[key]) != saved[key]]
+        lost += [
+            key
+            for key, value in vars(module).items()
+            if not (hasattr(copy, key) or isinstance(value, ModuleType))
+            and re.search(rf"(\w\.|\.{name} import .*\b){key}\b", others)
+        ]
+        if lost:
+            raise BuildError(
+                f"{name}.{lost[0]} is missing or different in the saved copy of the State, which "
+                "has only the modules that the State imports, without view code. Define it "
+                "completely in those modules, and move whatever uses wraft.web or js elsewhere"
+            )
+
+
+def _variables(module: ModuleType) -> dict[str, object]:
+    """Return the constants and the sizes of the tables in a module and in its classes."""
+    found = dict(vars(module))
+    for name, value in vars(module).items():
+        if isinstance(value, type) and value.__module__ == module.__name__:
+            found |= {f"{name}.{key}": one for key, one in vars(value).items()}
+    return {
+        key: len(value) if isinstance(value, dict | list | set) else repr(value)
+        for key, value in found.items()
+        if "__" not in key and isinstance(value, dict | list | set | str | int | float | None)
+    }
 
 
 def _read_index(folder: Path) -> list[tuple[str, str, str]]:
