@@ -164,7 +164,14 @@ async def test_a_device_without_a_majority_shows_its_data_in_the_new_form(builds
     [
         ((ONE, Code(step=2)), None, "from another build"),
         ((ONE, Code(step=2), Code(step=3)), None, "from another build"),
-        ((ONE, TWO), Code(step=2), "this State is not a release"),
+        pytest.param(
+            (ONE, TWO),
+            Code(step=2),
+            "this State is not a release",
+            marks=pytest.mark.skipif(
+                sys.platform == "emscripten", reason="the builder compares a page's code"
+            ),
+        ),
     ],
 )
 async def test_other_code_is_not_mistaken_for_the_release(
