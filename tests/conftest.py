@@ -25,6 +25,7 @@ EXPECTED_SKIPS = (
     "no IPv6 on this machine",
     "a page has no threads",
     "it has no processes",
+    "the builder compares a page's code",
     "TestFileStorage::",  # The example does not simulate a full disk.
 )
 """Parts of reasons or test ids. In CI, any other skip fails the run: a prerequisite is missing."""
