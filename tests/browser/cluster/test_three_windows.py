@@ -114,6 +114,7 @@ def test_reloads_during_writes_neither_lose_nor_repeat_items(cluster: Cluster) -
         writer.reload()
         writer.wait_for("running")
         writer.expect_fault_tolerance()
+    expect(writer.pending).to_have_count(0)  # Otherwise they could be applied after the last item.
     other.add("end")
     for window in cluster.windows:
         expect(window.items.last).to_have_text("end")
