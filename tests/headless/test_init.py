@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
@@ -43,6 +44,28 @@ def test_init_waits_for_all_members_and_works_once(new_cluster: Cluster) -> None
     c.kill()
     wait_until(lambda: a.status["leader"] is None)
     assert f"is in the cluster {cluster} already" in a.call("init", "--alone").error
+
+
+@only_tcp
+def test_all_commands_and_the_log_show_the_same_cluster_id(new_cluster: Cluster) -> None:
+    member = new_cluster.member("a", "--target-size", "1")
+
+    def assert_shown(cluster: str) -> None:
+        for command in "status", "doctor":
+            assert re.findall(r"cluster id +(\S+)", member.call(command).out) == [cluster]
+        assert f"is in the cluster {cluster} already" in member.call("init").error
+        assert member.events("Started")[-1]["cluster"] == cluster
+
+    member.start()
+    first = json.loads(member.run("init", "--json"))["cluster"]
+    member.stop()
+    member.start()
+    assert_shown(first)
+    member.stop()
+    member.run("force-new-cluster", "--yes")
+    member.start()
+    assert member.status["cluster"].startswith(f"{first}/")
+    assert_shown(member.status["cluster"])
 
 
 @only_tcp

@@ -30,6 +30,25 @@ def test_all_commands_need_only_an_address_and_a_token(cluster: Cluster) -> None
     assert "there is no member 0000000000000000" in unknown.error
 
 
+def test_get_lists_a_prefix_for_scripts_within_the_rights_of_a_token(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    member, file = cluster.running[0], tmp_path / "reader.token"
+    values = {"app/a b": "", "app/b\t": "one\napp/forged\tC:\\new\r"}
+    for key, value in (*reversed(values.items()), ("apple", "secret")):
+        member.run("put", key, value)
+    member.run("token create", "--read", "app/", "--out", file)
+    get = ("get", "--server", cluster.address_of(member), "--token-file", file, "--prefix")
+    lines = "app/a b\t\n" + r"app/b\t" + "\t" + r"one\napp/forged\tC:\\new\r" + "\n"
+    assert wraft(*get, "app/") == wraft(*get, "app/", "--local") == Result(0, lines, "")
+    found = json.loads(wraft(*get, "app/", "--json").out)
+    assert {entry["key"]: entry["value"] for entry in found["entries"]} == values
+    assert found["revision"] > max(entry["revision"] for entry in found["entries"])
+    assert wraft(*get, "app/none") == Result(0, "", "")
+    for wider in "app", "":
+        assert wraft(*get, wider)[:2] == (ExitCode.PERMISSION_DENIED, "")
+
+
 def test_a_wrong_key_token_or_address_is_named(cluster: Cluster) -> None:
     address = cluster.address_of(cluster.running[0])
     other_key = cluster.directory / "other"

@@ -15,8 +15,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "init works again at a member without a leader",
         "test_init_waits_for_all_members_and_works_once",
         "core/consensus/membership/bootstrap.py",
-        '{raft.configuration.cluster} already"',
-        '{raft.configuration.cluster} already" if raft.leader else None',
+        '{own_header(raft).cluster_id} already"',
+        '{own_header(raft).cluster_id} already" if raft.leader else None',
     ),
     Mutant(
         "the founder takes writes as soon as it has learners",
@@ -65,8 +65,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client follows a foreign cluster that was forced",
         "test_another_cluster_at_the_same_address_is_refused",
         "node/client/client.py",
-        "and welcome.cluster != cluster:",
-        "and welcome.cluster != cluster and welcome.forced_at <= forced_at:",
+        "if cluster and welcome.cluster",
+        "if cluster and welcome.forced_at <= forced_at and welcome.cluster",
     ),
     Mutant(
         "a client returns to a replaced cluster",

@@ -53,6 +53,7 @@ async def test_prometheus_can_read_the_metrics_of_a_member() -> None:
         assert float(values['raft_commit_index{node="a"}']) == node.status().commit_index
         assert values['raft_leader{node="a"}'] == "1.0"
         assert values['raft_halted{node="a"}'] == "0.0"
+        assert f'raft_cluster_info{{cluster_id="{node.status().cluster}",node="a"}}' in values
         assert values['raft_roles_total{node="a",role="leader"}'] == "1.0"
         assert float(values['raft_write_seconds_count{node="a"}']) >= 3
         for other in (b"GET / HTTP/1.1", b"POST /metrics HTTP/1.1", b""):

@@ -84,7 +84,6 @@ def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
     report: dict[str, Any] = {
         "status": status,
         "safety": describe_fault_tolerance(status).sentence,
-        "cluster_name": "1" * 16,
         "state": "m:S",
         "pid": 7,
         "uptime": 3725.0,

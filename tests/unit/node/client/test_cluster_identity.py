@@ -99,8 +99,8 @@ async def test_another_cluster_at_the_same_address_is_refused(
             assert await Cluster(member.node).get("colour") is None
         async with member_at(address, own):
             assert await read(client) == "red"
-        async with member_at(address, await forced_from(foreign)):
-            await assert_refuses(client, refusal)
+        async with member_at(address, await forced_from(foreign)) as member:
+            await assert_refuses(client, refusal.replace(second, member.node.status().cluster))
     finally:
         await client.__aexit__(None, None, None)
 
@@ -120,8 +120,10 @@ async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address
             async with member_at(address, restored) as member:
                 await Cluster(member.node).put("colour", colour)
                 assert await read(client) == colour
-            async with member_at(address, replaced):
-                await assert_refuses(client, "a forced cluster has replaced")
+                new = member.node.status().cluster
+            async with member_at(address, replaced) as member:
+                earlier = member.node.status().cluster
+                await assert_refuses(client, f"the cluster {earlier}, which {new} has replaced")
             replaced = restored
     finally:
         await client.__aexit__(None, None, None)

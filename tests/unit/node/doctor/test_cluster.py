@@ -14,7 +14,6 @@ def report(**changes: Any) -> Report:
     return Report(
         status=make_status(**changes),
         safety="",
-        cluster_name="",
         state="",
         pid=1,
         uptime=1.0,

@@ -20,7 +20,6 @@ from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
 from wraft.transport.common import is_member_name
-from wraft.transport.common.cluster_key import cluster_name
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"
@@ -45,7 +44,6 @@ async def test_three_members_form_a_cluster() -> None:
         assert set(one.node.status().voters) == {one.node_id, two.node_id, three.node_id}
         await three.node.propose(Put("colour", "red"))
         assert await two.node.read(lambda state: state.items) == {"colour": "red"}
-    assert two.cluster_name == cluster_name(KEY)
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
     assert two.command_type == KeyValueCommand

@@ -93,7 +93,6 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
         member.data_directory = tmp_path
         report = await result(member, GetStatus())
     assert report.status.node_id == member.node_id
-    assert report.cluster_name == member.cluster_name
     assert report.storage_bytes == 120
     assert report.introducers == ()
     assert report.links == {}

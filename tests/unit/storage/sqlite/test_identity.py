@@ -48,7 +48,7 @@ def test_a_new_file_has_a_random_id(path: Path) -> None:
 def test_another_cluster_or_member_is_refused(path: Path) -> None:
     error = refused(path, "fedcba9876543210")
     assert isinstance(error, WrongJournal)
-    assert f"belongs to cluster {CLUSTER!r}, not to 'fedcba9876543210'" in str(error)
+    assert f"has the cluster_name {CLUSTER!r}, not 'fedcba9876543210'" in str(error)
     error = refused(path, node_id="bert")
     assert isinstance(error, WrongJournal)
     assert "belongs to member 'anna', not to 'bert'" in str(error)

@@ -22,7 +22,7 @@ GROUPS: Final = {
     "everyday": {
         "status": Command("node.cli.status:status", "show a member and its cluster"),
         "put": Command("node.cli.values:put", "key/value store: set a key"),
-        "get": Command("node.cli.values:get", "key/value store: print the value of a key"),
+        "get": Command("node.cli.values:get", "key/value store: print a value, or list keys"),
         "delete": Command("node.cli.values:delete", "key/value store: delete a key"),
         "watch": Command("node.cli.values:watch", "key/value store: print each change"),
         "lock": Command("node.cli.lock:run", "run a command while holding a lock"),

@@ -17,9 +17,18 @@ from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.errors import PermissionDenied
 from wraft.coordination.state import commands, queries
 from wraft.coordination.state.commands import AsCaller, Command, Grant, Transaction, leases_of
-from wraft.coordination.state.queries import AnyQuery, GetEntry, GetRevision, Query
+from wraft.coordination.state.queries import AnyQuery, GetEntries, GetEntry, GetRevision, Query
 
-__all__ = ["Access", "AnyQuery", "Command", "GetEntry", "GetRevision", "NodeConnection", "Query"]
+__all__ = [
+    "Access",
+    "AnyQuery",
+    "Command",
+    "GetEntries",
+    "GetEntry",
+    "GetRevision",
+    "NodeConnection",
+    "Query",
+]
 
 
 # The key, prefix, lock or queue that each kind names. All names that begin with a prefix are

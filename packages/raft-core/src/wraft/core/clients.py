@@ -19,7 +19,7 @@ from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import OutcomeUnknown, Stopped
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core.types import Count, FirstNumber, Name, RequestId, generation_of
-from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
+from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer, Header
 
 if TYPE_CHECKING:  # A client shall not load the algorithm.
     from wraft.core.driver.driver import Driver
@@ -126,7 +126,8 @@ class ClientPort:
         configuration = raft.configuration
         if configuration.generation != generation_of(raft.term):
             return "", 0
-        return configuration.cluster, configuration.forced_at
+        header = Header(configuration.cluster, survivor=configuration.survivor)
+        return header.cluster_id, configuration.forced_at
 
     def decode_commands(self, batch: SessionCommands) -> list[Any]:
         """Return the commands of a batch exactly as the State would get them.

@@ -145,6 +145,9 @@ def _metrics_of_status(status: Status) -> Iterator[Metric]:
     repairs = CounterMetricFamily("raft_repairs", "Corrupt states replaced.", labels=["node"])
     repairs.add_metric([status.node_id], comparison.repairs)
     yield repairs
+    info = GaugeMetricFamily("raft_cluster_info", "The cluster id.", labels=["node", "cluster_id"])
+    info.add_metric([status.node_id, status.cluster], 1)
+    yield info
 
 
 class _MeasuredStorage:

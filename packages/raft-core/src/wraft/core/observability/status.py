@@ -100,7 +100,8 @@ class Status(Struct, frozen=True, kw_only=True):
     log_summaries: dict[NodeId, PeerLogSummary] = {}
     """The answers to ``Admin.survey_logs``, while there is no leader."""
     cluster: str = ""
-    """The id of the cluster; "" if this member has none yet."""
+    """The id of the cluster; "" if this member has none yet. A forced recovery changes it, except
+    for the part before the first "/"."""
     peers_in_cluster: tuple[NodeId, ...] = ()
     """Connected members of a cluster, while this member has none: it waits for their leader."""
     other_clusters: dict[NodeId, OtherCluster] = {}

@@ -165,7 +165,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
     uptime = _duration(report.uptime)
     facts = [
         ("member", f"{status.node_id} ({role}), process {report.pid}, up {uptime}"),
-        ("cluster name", report.cluster_name),
+        ("cluster id", status.cluster or "none"),
         ("state", report.state),
         ("term", _term(status)),
         ("leader", status.leader or "none"),

@@ -5,11 +5,12 @@ from __future__ import annotations
 import argparse
 import asyncio
 from contextlib import suppress
+from typing import Final, TypeVar
 
 import msgspec
 
 from wraft.coordination import Cluster, Entry
-from wraft.coordination.remote import GetEntry, GetRevision
+from wraft.coordination.remote import GetEntries, GetEntry, GetRevision, Query
 from wraft.core import NoLeader
 from wraft.node.cli.subcommand import (
     REQUEST_TIMEOUT,
@@ -24,6 +25,11 @@ from wraft.node.cli.subcommand import (
     write_line,
 )
 from wraft.node.errors import ExitCode
+
+T = TypeVar("T")
+
+_ESCAPES: Final = str.maketrans({"\\": r"\\", "\t": r"\t", "\n": r"\n", "\r": r"\r", "\0": r"\0"})
+"""Those of jq's `@tsv`, so that no key or value can pass for another line."""
 
 
 def add_put_arguments(parser: argparse.ArgumentParser) -> None:
@@ -42,6 +48,12 @@ def add_put_arguments(parser: argparse.ArgumentParser) -> None:
 def add_get_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `get`."""
     parser.add_argument("key")
+    parser.add_argument(
+        "--prefix",
+        action="store_true",
+        help="print all keys that begin with KEY, in order, one per line: the key, a tab and the "
+        r"value, with \\, \t, \n, \r and \0 as escapes. Succeeds if there are none",
+    )
     add_local_option(parser)
     add_request_options(parser)
 
@@ -89,26 +101,35 @@ def put(options: argparse.Namespace) -> ExitCode:
 
 @subcommand("get", add_get_arguments)
 def get(options: argparse.Namespace) -> ExitCode:
-    """Print the value of a key."""
-
-    async def work() -> Entry:
-        query = GetEntry(options.key)
-        async with make_client(options) as client:
-            if not options.local:
-                return await client.query(query)
-            try:
-                return await asyncio.wait_for(client.wait(query), options.timeout)
-            except TimeoutError:
-                raise NoLeader(
-                    "the member does not answer, or is in no cluster yet: nothing was read"
-                ) from None
-
-    entry = asyncio.run(work())
+    """Print the value of a key, or all keys with a prefix."""
+    if options.prefix:
+        found = asyncio.run(_read(options, GetEntries(options.key)))
+        if options.json:
+            entries = [msgspec.structs.asdict(entry) for entry in found.entries]
+            write_json({"entries": entries, "revision": found.revision})
+        else:
+            for entry in found.entries:
+                fields = entry.key, entry.value or ""
+                write_line("\t".join(field.translate(_ESCAPES) for field in fields))
+        return ExitCode.DONE
+    entry = asyncio.run(_read(options, GetEntry(options.key)))
     if options.json:
         write_json(msgspec.structs.asdict(entry))
     elif entry.value is not None:
         write_line(entry.value)
     return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
+
+
+async def _read(options: argparse.Namespace, query: Query[T]) -> T:
+    async with make_client(options) as client:
+        if not options.local:
+            return await client.query(query)
+        try:
+            return await asyncio.wait_for(client.wait(query), options.timeout)
+        except TimeoutError:
+            raise NoLeader(
+                "the member does not answer, or is in no cluster yet: nothing was read"
+            ) from None
 
 
 @subcommand("delete", add_delete_arguments)

@@ -407,14 +407,15 @@ class Client:
 
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
     """Return why a client that has used this cluster must not use that of a member, or None."""
-    if cluster and welcome.cluster != cluster:
+    # A recovered cluster keeps the first part of its id, and its clients.
+    if cluster and welcome.cluster.partition("/")[0] != cluster.partition("/")[0]:
         return (
             f"a member is in the cluster {welcome.cluster}, but this client uses {cluster}, which "
             "has other data. If the new cluster is intended, start this program again"
         )
     if welcome.forced_at < forced_at:
         return (
-            f"a member is in a part of the cluster {cluster} that a forced cluster has replaced: "
+            f"a member is in the cluster {welcome.cluster}, which {cluster} has replaced: "
             "stop that member, and delete its data"
         )
     return None

@@ -35,6 +35,7 @@ class Finding(msgspec.Struct, frozen=True):
 def examine_report(report: Report) -> Iterator[Finding]:
     """Check all that a running member knows about its cluster."""
     yield check_cluster(report)
+    yield Finding("cluster id", report.status.cluster or "none")
     yield check_versions(report)
     yield check_states(report.status)
     yield from check_size(report.status)

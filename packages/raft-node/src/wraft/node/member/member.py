@@ -182,7 +182,7 @@ class Member(Generic[Command, Result]):
             storage, applying, directory = self._storage, None, None
             identity = Identity(
                 node_id=self._new_id,
-                cluster_name=self.cluster_name,
+                cluster_name=cluster_name(self._keys[-1]),
                 key_names=tuple(map(cluster_name, self._keys)),
                 state=self.state_reference,
             )
@@ -269,11 +269,6 @@ class Member(Generic[Command, Result]):
         check_flag("alone", alone)
         check_number("timeout", timeout)
         return await found_cluster(self.node, self.transport, alone=alone, by=by, seconds=timeout)
-
-    @property
-    def cluster_name(self) -> str:
-        """Derived from the newest cluster key, for logs. It does not let anyone join."""
-        return cluster_name(self._keys[-1])
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None:

@@ -151,8 +151,6 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     status: Status
     safety: str
     """The fault tolerance of the cluster, as a sentence."""
-    cluster_name: str
-    """Derived from the cluster key. It does not let anyone join."""
     state: str
     """The class of the state, "module:Class"."""
     pid: Count
@@ -175,7 +173,6 @@ class GetStatus(Request[Report], frozen=True):
         return Report(
             status=status,
             safety=describe_fault_tolerance(status).sentence,
-            cluster_name=member.cluster_name,
             state=member.state_reference,
             pid=os.getpid(),
             uptime=time.monotonic() - member.started,

@@ -121,17 +121,18 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
 
 
 def _log_start(member: Member[Any, Any], settings: Settings) -> None:
+    cluster = member.node.status().cluster
     fields = {
         "event": "Started",
         "member": member.node_id,
-        "cluster_name": member.cluster_name,
+        "cluster": cluster,
         "state": member.state_reference,
         "data": str(settings.data_directory),
     }
     _log.info(
-        "started member %s of the cluster %s with the state %s in %s",
+        "started member %s %s with the state %s in %s",
         member.node_id,
-        member.cluster_name,
+        f"of the cluster {cluster}" if cluster else "without a cluster",
         member.state_reference,
         settings.data_directory,
         extra={"fields": fields},

@@ -188,7 +188,7 @@ def read_member(
         raise DamageFound("the name of its member has a wrong checksum")
     if stored_name != cluster_name.encode():
         raise WrongJournal(
-            f"The journal {path} belongs to cluster {stored_name.decode()!r}, not to "
+            f"The journal {path} has the cluster_name {stored_name.decode()!r}, not "
             f"{cluster_name!r}. Nothing was changed. Use the other cluster, or another file."
         )
     if node_id is not None and stored_id != node_id.encode():

@@ -20,6 +20,7 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.consensus.effects import Bootstrap
 from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.extensions.state_versions import version_of
+from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import CONFIGURATION, Entry, NodeId
 from wraft.core.wire.messages import (
@@ -39,7 +40,7 @@ def peers_in_cluster(raft: RaftState) -> tuple[NodeId, ...]:
 def why_refused(raft: RaftState) -> str | None:
     """Return how this member knows that there is a cluster; None if it knows of none."""
     if raft.configuration.voters:
-        return f"this member is in the cluster {raft.configuration.cluster} already"
+        return f"this member is in the cluster {own_header(raft).cluster_id} already"
     if peers := peers_in_cluster(raft):
         return f"the cluster already exists, with the member {peers[0]}: this member joins it"
     if raft.term or raft.amnesia.recovering:
