@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from tests.compatibility.kept import FILES, kept
+from tests.headless.processes import wraft
 from wraft.core import Config, Node, Storage
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork
@@ -135,3 +136,13 @@ async def test_a_data_directory_is_still_its_members(tmp_path: Path) -> None:
     async with Member(KeyValue(), KEY, transport=transport, data_directory=folder) as member:
         assert member.node_id == MEMBER
         assert await member.node.read(lambda state: dict(state.items)) == ITEMS
+
+
+async def test_a_backup_is_restored(tmp_path: Path) -> None:
+    file, directory = tmp_path / "backup", tmp_path / "member"
+    file.write_bytes(base64.b64decode(kept("backup.json")["base64"]))
+    assert wraft("restore", file, "--data", directory).code == 0
+    transport = MemoryNetwork().transport()
+    async with Member(KeyValue(), KEY, transport=transport, data_directory=directory) as member:
+        assert await member.node.read(lambda state: state.items) == {"colour": "red"}
+        assert member.node.admin.metadata == {"name": b"value"}

@@ -26,7 +26,7 @@ TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""
 STEADY = ("--election-timeout", "6")
 """With these options a leader stays although a busy machine pauses it."""
-_WAIT_FOR_A_LEADER = {"delete", "get", "propose", "put", "state", "token"}
+_WAIT_FOR_A_LEADER = {"backup", "delete", "get", "propose", "put", "state", "token"}
 """After a restart, a busy machine can take longer than their default timeout."""
 
 

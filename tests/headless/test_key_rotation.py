@@ -136,9 +136,10 @@ def test_an_older_backup_is_restored_without_the_old_key(
     old, _, new = key_files(new_cluster)
     a = new_cluster.start_single("a")
     a.run("put", "colour", "red")
+    a.run("backup", tmp_path / "backup")
     a.stop()
-    a.directory = shutil.copytree(a.directory, tmp_path / "backup")
-    a.run("force-new-cluster", "--yes", "--alone")
+    shutil.rmtree(a.directory)
+    a.run("restore", tmp_path / "backup")
     a.start("--key-file", new)
     assert a.run("get", "colour") == "red\n"
     assert status_with(old, new_cluster.address_of(a)).code == ExitCode.FAILED

@@ -147,15 +147,12 @@ def test_tokens_rise_after_each_restore_of_a_backup(member: MemberProcess, tmp_p
         run(member, "sh", "-c", f"echo $WRAFT_LOCK_TOKEN > {tmp_path}/token")
         return int((tmp_path / "token").read_text())
 
-    member.stop()
-    backup = shutil.copytree(member.directory, tmp_path / "backup")
-    member.start()
+    member.run("backup", tmp_path / "backup")
     tokens = [token()]
     for _ in range(2):
         member.kill()
         shutil.rmtree(member.directory)
-        shutil.copytree(backup, member.directory)
-        assert member.call("force-new-cluster", "--yes").code == ExitCode.DONE
+        member.run("restore", tmp_path / "backup")
         member.start()
         tokens.append(token())
     assert tokens[0] < tokens[1] < tokens[2]

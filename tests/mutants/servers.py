@@ -29,7 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a survivor that is forced again takes writes alone",
         "test_a_survivor_takes_no_write_until_others_vote",
         "core/journal/forcing.py",
-        "before.awaits_voters or len(",
+        "configuration.awaits_voters or len(",
         "len(",
     ),
     Mutant(
@@ -45,6 +45,41 @@ MUTANTS: tuple[Mutant, ...] = (
         "core/journal/forcing.py",
         "{forced_at:x}/",
         "{generation:x}/",
+    ),
+    Mutant(
+        "a backup lacks acknowledged writes",
+        "test_a_backup_has_every_acknowledged_write_even_at_a_member_that_is_behind",
+        "core/admin.py",
+        "await self._read(encode, timeout=timeout)",
+        "encode(None)",
+    ),
+    Mutant(
+        "a restored cluster has the id of the old one",
+        "test_a_restored_cluster_and_survivors_of_the_old_one_ignore_each_other",
+        "core/journal/forcing.py",
+        "/{token_hex(4)}",
+        "",
+    ),
+    Mutant(
+        "any token can take a backup",
+        "test_an_admin_saves_a_large_state_without_keys_and_restores_it",
+        "node/member/requests.py",
+        "    async def run(self, member: AnyMember, caller: Caller) -> BackupFile:",
+        "    def authorize(self, *_): pass\n    async def run(self, member, caller):",
+    ),
+    Mutant(
+        "a damaged backup is restored",
+        "test_a_damaged_backup_or_a_used_directory_is_refused",
+        "node/cli/backup.py",
+        "if sha256(body).digest() != digest:",
+        "if False:",
+    ),
+    Mutant(
+        "a backup replaces a file",
+        "test_a_backup_replaces_no_file_and_leaves_no_partial_one",
+        "node/cli/backup.py",
+        "os.link(draft.name, path)",
+        "path.unlink(missing_ok=True); os.link(draft.name, path)",
     ),
     # Clients
     Mutant(
@@ -263,8 +298,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a restore drops the tokens",
         "test_a_restore_brings_back_the_tokens_of_the_backup",
         "core/journal/forcing.py",
-        "forced_at=forced_at,",
-        "forced_at=forced_at, metadata=(),",
+        "metadata=old.metadata,",
+        "metadata=(),",
     ),
     # Own certificates, and the log of changes
     Mutant(

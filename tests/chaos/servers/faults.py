@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from tests.chaos.servers.clients import Observations
-from tests.headless.processes import Cluster, MemberProcess, wraft_process
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft_process
 from tests.waiting import wait_until
 from tools.harness.repository import ROOT
 
@@ -113,21 +113,17 @@ class Servers:
         self._while_disks_have("hangs", [member])
 
     def back_up(self, member: MemberProcess) -> None:
-        assert member.stop() == 0
-        shutil.rmtree(self._backup, ignore_errors=True)
-        shutil.copytree(member.directory, self._backup / member.directory.name)
-        member.start_without_waiting()
+        self._backup.unlink(missing_ok=True)
+        _command(member, "backup", str(self._backup), "--timeout", str(TIMEOUT))
 
-    def restore(self, _: MemberProcess) -> None:
+    def restore(self, first: MemberProcess) -> None:
         """Lose all disks, and go on from the last backup. It may have been restored before."""
         self.cluster.kill()
         self._seen.restores += 1
         for member in self.members:
             shutil.rmtree(member.directory)
+        _command(first, "restore", str(self._backup))
         for member in self.members:
-            if (backup := self._backup / member.directory.name).exists():
-                shutil.copytree(backup, member.directory)
-                _command(member, "force-new-cluster", "--yes")
             member.start_without_waiting()
 
     def _while_disks_have(self, file: str, members: list[MemberProcess]) -> None:

@@ -23,7 +23,7 @@ from wraft.coordination import (
     LockLost,
 )
 from wraft.core import Node
-from wraft.core.journal.forcing import force_new_cluster
+from wraft.core.journal.forcing import force_new_cluster, restore_backup
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import Client
 
@@ -53,6 +53,12 @@ async def forced(backup: MemoryStorage) -> MemoryStorage:
     return storage
 
 
+async def restored(backup: bytes) -> MemoryStorage:
+    storage = MemoryStorage()
+    await restore_backup(backup, lambda: storage, A)
+    return storage
+
+
 async def token_of(cluster: Cluster) -> int:
     async with cluster.lock("lock") as lock:
         return lock.token
@@ -63,10 +69,10 @@ async def test_tokens_rise_also_if_one_backup_is_restored_twice() -> None:
     async with node_of(storage) as node:
         cluster = Cluster(node)
         tokens.append(await token_of(cluster))
-        backup = copy_of(storage)
+        backup = await node.admin.backup()
         tokens += [await token_of(cluster) for _ in range(10)]
     for _ in range(2):
-        async with node_of(await forced(backup)) as node:
+        async with node_of(await restored(backup)) as node:
             tokens += [await token_of(Cluster(node)) for _ in range(10)]
     assert tokens == sorted(set(tokens))
     assert tokens[-1] < 2**53, "JavaScript and jq read it exactly"
@@ -109,12 +115,12 @@ async def test_running_programs_are_told() -> None:
         item, earlier, later = cluster.queue("mail").take(), cluster.lock("l"), cluster.lock("l")
         await item.acquire()
         await earlier.acquire()
-        backup = copy_of(storage)
+        backup = await old.admin.backup()
         await earlier.release()
         await later.acquire()
         revision = await cluster.put("colour", "blue")
         watching = asyncio.ensure_future(anext(cluster.watch("colour", after=revision)))
-        async with cluster.mirror() as mirror, node_of(await forced(backup)) as new:
+        async with cluster.mirror() as mirror, node_of(await restored(backup)) as new:
             move(new)
             with pytest.raises(Compacted, match=r"from a backup.*read the entries again"):
                 await asyncio.wait_for(watching, 10)

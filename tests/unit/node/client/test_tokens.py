@@ -12,11 +12,12 @@ from typing import Any
 import pytest
 
 from tests.unit.node.client.members import cluster
-from tests.unit.node.client.test_cluster_identity import forced_from, member_at
+from tests.unit.node.client.test_cluster_identity import member_at
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import InvalidConfig, OperationRefused, Stopped
+from wraft.core.journal.forcing import restore_backup
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, Rights, testing
 from wraft.node.client.client import connector
@@ -272,11 +273,12 @@ async def test_a_restore_brings_back_the_tokens_of_the_backup() -> None:
     async with member_at(address, storage) as member:
         await member.init(alone=True)
         old = await member.tokens.create(ALL_RIGHTS)
-    backup = await forced_from(storage)
-    async with member_at(address, storage) as member:
+        backup = await member.node.admin.backup()
         await member.tokens.revoke(id_of(old))
         await member.tokens.create(ALL_RIGHTS)
-    async with member_at(address, backup) as member:
+    restored = MemoryStorage()
+    await restore_backup(backup, lambda: restored, member.node_id)
+    async with member_at(address, restored) as member:
         assert [(one.id, one.state) for one in await member.tokens.list()] == [
             (id_of(old), "valid")
         ]

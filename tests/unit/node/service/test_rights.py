@@ -39,6 +39,7 @@ FOR_ADMINS = (
     r.Keep,
     r.Transfer,
     r.TakeSnapshot,
+    r.TakeBackup,
     r.CreateToken,
     r.ListTokens,
     r.RevokeToken,

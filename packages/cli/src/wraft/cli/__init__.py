@@ -43,6 +43,8 @@ GROUPS: Final = {
     },
     "recovery": {
         "doctor": Command("node.cli.doctor:doctor", "look for faults, and say what to do"),
+        "backup": Command("node.cli.backup:backup", "save the data of a running cluster to a file"),
+        "restore": Command("node.cli.backup:restore", "begin a new cluster from a backup"),
         "force-new-cluster": Command(
             "node.cli.force_new_cluster:run", "continue after a lost majority or a bad entry"
         ),
@@ -58,8 +60,8 @@ GROUPS: Final = {
 
 COMMANDS: Final = {name: command for group in GROUPS.values() for name, command in group.items()}
 
-_NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "introducer"})
-"""These need signals or Unix sockets."""
+_NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "restore", "introducer"})
+"""These need signals, Unix sockets or Unix users."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

@@ -1,10 +1,12 @@
 """``Node.admin``: an operator changes the members of the cluster, its metadata or its leader."""
 
 import asyncio
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from secrets import randbits, token_hex
 from typing import Any
+
+import msgspec
 
 from wraft.core.checks import (
     check_flag,
@@ -22,6 +24,7 @@ from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import OperationDone
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State, Storage
+from wraft.core.journal.forcing import Backup
 from wraft.core.journal.startup import begin_with_snapshot
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
@@ -42,8 +45,10 @@ class Admin:
         config: Config,
         started: Callable[[], Driver],
         running_loop: Callable[[], asyncio.AbstractEventLoop],
+        read: Callable[..., Awaitable[bytes]],
     ) -> None:
         self._config = config
+        self._read = read
         self._change_timeout = config.catch_up_timeout + config.propose_timeout
         self._started = started
         self._running_loop = running_loop
@@ -275,6 +280,24 @@ class Admin:
         if driver.state_problem is not None:
             raise StateFailed(driver.state_problem)
         driver.request_snapshot()
+
+    async def backup(self, *, timeout: float | None = None) -> bytes:  # noqa: ASYNC109 - it ends in an error, not a cancellation
+        """Return a backup with every write that was acknowledged before this call.
+
+        It has the state with its sessions and timers, and the metadata. It is not encrypted, and
+        has no checksum. This member pauses as it does for a snapshot, but writes nothing. Restore
+        it with ``journal.forcing.restore_backup``.
+
+        :raises StateFailed: the state cannot be saved. Also raises what ``Node.read`` raises
+        """
+
+        def encode(_: object) -> bytes:
+            driver = self._started()
+            applied = driver.raft.applied_index
+            configurations = [one for index, one in driver.raft.configurations if index <= applied]
+            return msgspec.msgpack.encode(Backup(configurations[-1], driver.snapshot_of_state()))
+
+        return await self._read(encode, timeout=timeout)
 
     async def prepare_successor(
         self, storage: Storage, *, cluster: str, metadata: Mapping[str, bytes]

@@ -134,7 +134,7 @@ class Node(Generic[Command, Result]):
         check_type("keep_corrupt", keep_corrupt, Callable, "a function")
         self.config = config or Config()
         self.node_id = node_id
-        self.admin = Admin(self.config, self._started, self._running_loop)
+        self.admin = Admin(self.config, self._started, self._running_loop, self.read)
         """The calls for operators: change the members, transfer the leadership."""
         _check_max_payload(self.config, transport.max_payload)
         self._machine = StateMachine(state) if checks is None else checks.machine(state)

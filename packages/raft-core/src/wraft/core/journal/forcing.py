@@ -1,4 +1,4 @@
-"""Forces a new cluster from one survivor.
+"""Forces a new cluster from one survivor, or from a backup.
 
 That is the way out if the majority of the voters is lost for ever, and also past an entry that no
 member can apply. Skipping an entry changes the survivor's log. Other members may have applied the
@@ -8,10 +8,11 @@ copies differ. Nothing here applies an entry, so it does not matter how ``State.
 
 import logging
 import time
-from collections.abc import Collection
+from collections.abc import Callable, Collection
+from secrets import token_hex
 from typing import Final
 
-from msgspec import Struct
+from msgspec import DecodeError, Struct
 from msgspec.structs import replace
 
 from wraft.core.checks import requester
@@ -20,7 +21,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused, UnsupportedVersion
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
-from wraft.core.journal.startup import append_and_wait, latest_configuration
+from wraft.core.journal.startup import append_and_wait, begin_with_snapshot, latest_configuration
 from wraft.core.state_machine.sessions import RECORD_PREFIX, decode_session_commands
 from wraft.core.types import (
     COMMAND,
@@ -35,13 +36,14 @@ from wraft.core.types import (
     generation_of,
     next_generation,
 )
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 _log = logging.getLogger("wraft.core")
 
 _SKIPPED_STARTS: Final = 1_000_000
-"""The survivor may be an old copy, such as a backup. It must count as newer than every start of the
-original, or an old member that remembers one would stop it as a clone."""
+"""The survivor may be an old copy, such as a disk image. It must count as newer than every start of
+the original, or an old member that remembers one would stop it as a clone."""
 
 
 class NewCluster(Struct, frozen=True):
@@ -163,8 +165,7 @@ async def force_new_cluster(
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
     (``Status.recovering_members``) that no leader can be elected. While there is a leader, use
-    ``Admin.change_members``: it loses nothing. Also use it to go on from a backup, even of a
-    cluster with one member, and to ``skip`` an entry.
+    ``Admin.change_members``: it loses nothing. Also use it to ``skip`` an entry.
 
     1. Stop all members. Of several survivors choose the one with the most data (``survey``).
     2. Call this with its storage. It writes one record and logs a warning.
@@ -182,8 +183,8 @@ async def force_new_cluster(
 
     :param storage: the survivor's, not loaded yet. It is closed on return
     :param others_are_gone_for_ever: pass True to confirm that you have read this
-    :param now: seconds since 1970, for a ``ForcedState`` and to tell two restores of one backup
-        apart. The default is this machine's clock
+    :param now: seconds since 1970, for a ``ForcedState`` and to tell two recoveries from one
+        journal apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, also if they are proposed again. One without commands drops the
         timers that were due. Later entries are applied. After a ``ReplayMismatch``, this accepts
@@ -235,16 +236,15 @@ def _plan(
     term = next_generation(restored.term)
     generation = generation_of(term)
     forced_at = int(now * 1e6)
-    had_others = before.awaits_voters or len(before.all_voters - before.keepers) > 1
     configuration = replace(
         before.with_members([node_id], ()),
         tombstones=before.tombstones_with(gone),
         change=f"{node_id} recovered, generation {generation}",
         generation=generation,
-        # Each restore of one backup has the same leader and terms, but other entries.
+        # Each recovery from a copy of one journal has the same leader and terms, but other entries.
         survivor=f"{forced_at:x}/{node_id[: MAX_NAME // 2]}",
         forced_at=forced_at,
-        awaits_voters=await_voters and had_others,
+        awaits_voters=await_voters and _has_others(before),
         by=by,
         via=node_id,
     )
@@ -337,5 +337,66 @@ def _recoverable_configuration(restored: Restored) -> Configuration:
     return configuration
 
 
+def _has_others(configuration: Configuration) -> bool:
+    """Whether several members vote, or are expected to."""
+    return configuration.awaits_voters or len(configuration.all_voters - configuration.keepers) > 1
+
+
 def _others(configuration: Configuration, node_id: NodeId) -> tuple[NodeId, ...]:
     return tuple(sorted(configuration.members - {node_id}))
+
+
+# --- backups --------------------------------------------------------------------------------------
+
+
+class Backup(Struct, frozen=True, array_like=True):
+    """What ``Admin.backup`` encodes: the state machine, and the configuration in force for it."""
+
+    configuration: Configuration
+    data: bytes
+
+
+async def restore_backup(
+    backup: bytes,
+    open_storage: Callable[[], Storage],
+    node_id: NodeId,
+    *,
+    await_voters: bool = False,
+    by: str = "",
+) -> NewCluster:
+    """Write the journal of a new member, the only voter of a new cluster with a backup's data.
+
+    Start that member without ``bootstrap``, and the others with empty storages. The cluster has
+    its own id, so its members and those of the old cluster ignore each other. The State and clients
+    see a forced recovery: see ``force_new_cluster``, also for ``await_voters`` and ``by``.
+
+    :param backup: from ``Admin.backup``
+    :param open_storage: returns the member's empty storage, not loaded yet. It is called several
+        times. After an error or a crash, discard the storage
+    :raises OperationRefused: the storage is not empty; nothing was changed
+    :raises UnsupportedVersion: this version cannot read the backup; nothing was changed
+    :raises StorageError: the journal cannot be written
+    """
+    try:
+        saved = MsgpackDecoder(Backup).decode(backup)
+    except DecodeError as error:
+        raise UnsupportedVersion(f"this version cannot read the backup: {error}") from error
+    if (await _read(open_storage(), node_id)).sequence:
+        raise OperationRefused("the storage has a member: restore into an empty one")
+    old = saved.configuration
+    first = Configuration(
+        (node_id,),
+        # Clients compare only the first part, so they continue with the restored cluster.
+        cluster=f"{old.cluster.partition('/')[0]}/{token_hex(4)}",
+        target_size=old.target_size,
+        state_version=old.state_version,
+        quota_bytes=old.quota_bytes,
+        awaits_voters=_has_others(old),
+        app=old.app,
+        metadata=old.metadata,
+        release=old.release,
+    )
+    await begin_with_snapshot(open_storage(), node_id, first, saved.data)
+    return await force_new_cluster(
+        open_storage(), node_id, others_are_gone_for_ever=True, await_voters=await_voters, by=by
+    )

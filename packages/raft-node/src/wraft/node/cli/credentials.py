@@ -103,7 +103,7 @@ def add_token_arguments(parser: argparse.ArgumentParser) -> None:
     create.add_argument(
         "--admin",
         action="store_true",
-        help="see the status, and change members and tokens. So it can get all other rights",
+        help="see the status, take backups, change members and tokens. So it can get all rights",
     )
     create.add_argument("--name", default="", help="what the list and the log call it")
     create.add_argument(

@@ -1,4 +1,4 @@
-"""`wraft force-new-cluster` continues from a backup, or from the survivor of a lost majority.
+"""`wraft force-new-cluster` continues from the survivor of a lost majority.
 
 With `--skip` the new cluster leaves out entries that no member can apply. The other members still
 have their data then, so `--survivor` checks that it has no command which the survivor lacks.
@@ -37,6 +37,9 @@ from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.service.control_socket import describe_user
 from wraft.storage.sqlite import SqliteStorage
 
+AWAITS_VOTERS: Final = (
+    "Writes wait until two more members vote, or until you run `wraft members target 1`."
+)
 _SHOWN_COMMANDS: Final = 20
 _SHOWN_CHARACTERS: Final = 200
 
@@ -45,11 +48,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `force-new-cluster`."""
     add_data_option(parser)
     add_json_option(parser)
-    parser.add_argument(
-        "--alone",
-        action="store_true",
-        help="take writes before other members vote. Until they do, each write is on one disk",
-    )
+    add_alone_option(parser)
     parser.add_argument(
         "--skip",
         nargs="+",
@@ -67,6 +66,15 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "--yes",
         action="store_true",
         help="do not ask: the other members will never start again with their data",
+    )
+
+
+def add_alone_option(parser: argparse.ArgumentParser) -> None:
+    """Add `--alone`."""
+    parser.add_argument(
+        "--alone",
+        action="store_true",
+        help="take writes before other members vote. Until they do, each write is on one disk",
     )
 
 
@@ -95,8 +103,6 @@ def run(options: argparse.Namespace) -> ExitCode:
                 by=f"{describe_user(os.getuid())} with {command}",
             )
         )
-        # A backup must be usable after its key was replaced and destroyed.
-        member.directory.save_identity(msgspec.structs.replace(member.identity, key_names=()))
         if options.skip:
             (member.directory.path / APPLYING).unlink(missing_ok=True)
             token = _survivor_token(survivor.cluster, options.skip, node_id, end)
@@ -119,7 +125,7 @@ def run(options: argparse.Namespace) -> ExitCode:
             "new directories."
         )
     if recovery.awaits_voters:
-        tell("Writes wait until two more members vote, or until you run `wraft members target 1`.")
+        tell(AWAITS_VOTERS)
     return ExitCode.DONE
 
 

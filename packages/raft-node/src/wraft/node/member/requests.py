@@ -24,6 +24,7 @@ from wraft.core import (
     Status,
     Stopped,
 )
+from wraft.core.checks import printable
 from wraft.core.clients import Count
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import journal_bytes
@@ -308,6 +309,32 @@ class TakeSnapshot(Request[int], frozen=True):
         return status.snapshot_index
 
 
+class BackupFile(msgspec.Struct, frozen=True):
+    """The content of a backup file."""
+
+    cluster: str
+    created: str
+    """The member's time, like "2026-12-28 01:30:00 UTC"."""
+    state: str
+    """The class of the state, "module:Class"."""
+    data: bytes
+
+
+class TakeBackup(Request[BackupFile], frozen=True):
+    """Calls `Admin.backup`. The result has all data, and what members know about each token."""
+
+    for_admins = for_programs = is_read_only = True
+
+    timeout: Seconds
+
+    async def run(self, member: AnyMember, caller: Caller) -> BackupFile:
+        created = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime())
+        data = await member.node.admin.backup(timeout=self.timeout)
+        fields = {"event": "BackupTaken", "by": caller.by}
+        _log.info("took a backup for %s", printable(caller.by), extra={"fields": fields})
+        return BackupFile(member.node.status().cluster, created, member.state_reference, data)
+
+
 # --- tokens ---------------------------------------------------------------------------------------
 
 
@@ -383,7 +410,7 @@ async def carry_out(
     if caller.id or not caller.rights.is_all:
         request.authorize(member, guard)
     if in_program and not request.for_programs:
-        text = "this member runs in a program, which takes only the commands init and token"
+        text = "this member runs in a program, which takes only init, token and backup"
         raise RequestFailed(ExitCode.FAILED, "Refused", text)
     name = type(request).__name__
     fields = {"event": "RequestReceived", "request": name, "by": caller.by}

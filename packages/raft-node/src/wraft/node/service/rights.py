@@ -28,7 +28,7 @@ class Rights(Struct, frozen=True):
     propose: bool = False
     """Propose any command to a State of your own, and read that State."""
     admin: bool = False
-    """See the status, and change members and tokens. So it can give itself all other rights."""
+    """See the status, take backups, and change members and tokens. So it can get all rights."""
 
     @property
     def is_all(self) -> bool:

@@ -1,0 +1,125 @@
+"""`wraft backup` saves a running cluster to a file; `wraft restore` begins a new one from it.
+
+The file has the line `_HEADER`, the SHA-256 of the rest, and a `BackupFile` in MessagePack.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import logging
+import os
+from contextlib import closing
+from hashlib import sha256
+from pathlib import Path
+from tempfile import NamedTemporaryFile
+from typing import Final
+
+import msgspec
+
+from wraft.core import MsgpackDecoder
+from wraft.core.journal.forcing import restore_backup
+from wraft.node.cli.force_new_cluster import AWAITS_VOTERS, StoppedMember, add_alone_option
+from wraft.node.cli.subcommand import (
+    InvalidArgument,
+    add_data_option,
+    add_json_option,
+    add_request_options,
+    data_directory,
+    find_member,
+    subcommand,
+    write_result,
+)
+from wraft.node.client.command_connection import call_member
+from wraft.node.data_directory import DataDirectory, Identity, default_name, sync_directory
+from wraft.node.errors import DataDirectoryRefused, ExitCode, NodeError
+from wraft.node.member.requests import BackupFile, TakeBackup
+from wraft.node.service.control_socket import describe_user
+from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
+
+_HEADER: Final = b"wraft backup 1\n"
+
+
+def add_backup_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `backup`."""
+    parser.add_argument("file", type=Path, metavar="FILE", help="a new file that only you can read")
+    add_request_options(parser)
+
+
+def add_restore_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `restore`."""
+    parser.add_argument("file", type=Path, metavar="FILE", help="from `wraft backup`")
+    parser.add_argument("--name", help="the new member's name, as for `wraft run`")
+    add_data_option(parser)
+    add_alone_option(parser)
+    add_json_option(parser)
+
+
+@subcommand("backup", add_backup_arguments)
+def backup(options: argparse.Namespace) -> ExitCode:
+    """Save every write that was acknowledged before this command."""
+    if os.path.lexists(options.file):
+        raise NodeError(f"{options.file} exists, and a backup replaces no file: use another name")
+    saved = call_member(find_member(options), TakeBackup(options.timeout))
+    _write(options.file, saved)
+    text = f"Saved the cluster {saved.cluster} to {options.file}."
+    return write_result(options, text, cluster=saved.cluster, created=saved.created)
+
+
+@subcommand("restore", add_restore_arguments)
+def restore(options: argparse.Namespace) -> ExitCode:
+    """Create the data directory of a new cluster's first member."""
+    path = data_directory(options)
+    if options.name is not None and not is_member_name(options.name):
+        raise InvalidArgument(f"--name {options.name!r} is invalid: a name has {NAME_DESCRIPTION}")
+    saved = _read(options.file)
+    node_id = new_member_id(options.name or default_name(path))
+    identity = Identity(node_id=node_id, cluster_name="restored", state=saved.state)
+    logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a survivor.
+    with closing(DataDirectory.open(path, create=True)) as directory:
+        if directory.identity is not None:
+            raise DataDirectoryRefused(f"{path} has a member: move it away, or use a new directory")
+        storage, by = StoppedMember(directory, identity).storage, describe_user(os.getuid())
+        new = asyncio.run(
+            restore_backup(
+                saved.data,
+                storage,
+                node_id,
+                await_voters=not options.alone,
+                by=f"{by} with restore",
+            )
+        )
+        directory.save_identity(identity)  # Last, so that no member starts from half a restore.
+    text = (
+        f"Restored the cluster {saved.cluster} ({saved.state}) as of {saved.created}.\n"
+        f"Start {node_id} with `wraft run --data {path} ...`, and the others in new directories."
+    )
+    text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
+    return write_result(options, text, member=node_id, state=saved.state, created=saved.created)
+
+
+def _write(path: Path, saved: BackupFile) -> None:
+    """Create the file, complete and durable, or not at all."""
+    body = msgspec.msgpack.encode(saved)
+    try:
+        with NamedTemporaryFile(dir=path.parent, prefix=".wraft-") as draft:  # with mode 0o600
+            draft.writelines((_HEADER, sha256(body).digest(), body))
+            draft.flush()
+            os.fsync(draft.fileno())
+            os.link(draft.name, path)  # Unlike a rename, it never replaces a file.
+        sync_directory(path.parent)
+    except OSError as error:
+        raise NodeError(f"{path} cannot be written: {error.strerror}") from error
+
+
+def _read(path: Path) -> BackupFile:
+    try:
+        with path.open("rb") as file:
+            if file.read(len(_HEADER)) != _HEADER:
+                raise NodeError(f"{path} is not a file from this version of `wraft backup`")
+            digest, body = file.read(sha256().digest_size), file.read()
+    except OSError as error:
+        raise NodeError(f"{path} cannot be read: {error.strerror}") from error
+    if sha256(body).digest() != digest:
+        raise NodeError(f"{path} is truncated or damaged: use another copy, or an earlier backup")
+    return MsgpackDecoder(BackupFile).decode(body)

@@ -1,0 +1,130 @@
+"""`wraft backup` and `wraft restore`. tests/docs follows the how-to, which loses all servers."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import json
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.headless.conftest import only_tcp
+from tests.headless.processes import TIMEOUT, Cluster, wraft, wraft_process
+from wraft import coordination
+from wraft.core import Storage
+from wraft.node import Client
+from wraft.node.errors import ExitCode
+from wraft.node.service.messages import PAGE_BYTES
+from wraft.transport.common.client_token import ClientToken
+
+pytestmark = [only_tcp, pytest.mark.slow]
+
+
+def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
+    cluster: Cluster, servers: Cluster, tmp_path: Path
+) -> None:
+    member, file = cluster.running[0], tmp_path / "backup"
+    values = {f"large/{number}": str(number) * (PAGE_BYTES // 4) for number in range(10)}
+
+    async def fill() -> None:
+        async with Client(data_directory=member.directory, timeout=TIMEOUT) as client:
+            for key, value in values.items():
+                await coordination.Cluster(client).put(key, value)
+
+    asyncio.run(fill())
+    reader = tmp_path / "reader.token"
+    member.run("token create", "--write", "", "--propose", "--out", reader)
+    command = ("backup", file, "--server", cluster.address_of(cluster.running[1]), "--token-file")
+    assert wraft(*command, reader).code == ExitCode.PERMISSION_DENIED
+    assert not file.exists()
+    assert wraft(*command, cluster.token_file).code == ExitCode.DONE
+    assert ClientToken(cluster.token).id in cluster.running[1].events("BackupTaken")[0]["by"]
+    member.run("delete", "--prefix", "large/")
+
+    assert file.stat().st_mode & 0o777 == 0o600
+    for secret in cluster.key, cluster.token.rpartition("_")[2]:
+        assert secret.encode() not in file.read_bytes()
+        assert bytes.fromhex(secret) not in file.read_bytes()
+    restored = servers.member("restored")
+    restored.run("restore", file, "--alone")
+    restored.start()
+    server = ("--server", servers.address_of(restored), "--token-file", reader)
+    found = json.loads(wraft("get", "--prefix", "large/", "--json", *server).out)
+    assert {entry["key"]: entry["value"] for entry in found["entries"]} == values
+    restored.run("put", "alone", "yes")
+
+
+def test_a_backup_replaces_no_file_and_leaves_no_partial_one(
+    cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    member, file = cluster.running[0], tmp_path / "backup"
+
+    def fail(_: int) -> None:
+        assert not file.exists()
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(os, "fsync", fail)
+    assert "cannot be written: No space left" in member.call("backup", file).error
+    assert list(tmp_path.iterdir()) == []
+
+    monkeypatch.setattr(os, "fsync", lambda _: file.write_text("created meanwhile"))
+    for error in "cannot be written: File exists", "replaces no file":
+        refused = member.call("backup", file)
+        assert (refused.code, error in refused.error) == (ExitCode.FAILED, True)
+        assert list(tmp_path.iterdir()) == [file]
+        assert file.read_text() == "created meanwhile"
+
+
+def test_a_damaged_backup_or_a_used_directory_is_refused(cluster: Cluster, tmp_path: Path) -> None:
+    file, directory = tmp_path / "backup", tmp_path / "restored"
+    cluster.running[0].run("put", "colour", "crimson")
+    cluster.running[0].run("backup", file)
+    whole = file.read_bytes()
+    for content, error in (
+        (b"", "is not a file from"),
+        (b'{"colour": "red"}', "is not a file from"),
+        (whole[:20], "truncated or damaged"),
+        (whole[:-1], "truncated or damaged"),
+        (whole.replace(b"crimson", b"scarlet"), "truncated or damaged"),
+    ):
+        file.write_bytes(content)
+        refused = wraft("restore", file, "--data", directory)
+        assert (refused.code, error in refused.error) == (ExitCode.FAILED, True)
+        assert not directory.exists()
+
+    file.write_bytes(whole)
+    assert "Writes wait" in wraft("restore", file, "--data", directory).out
+    before = (directory / "journal.sqlite").read_bytes()
+    assert "has a member" in wraft("restore", file, "--data", directory).error
+    assert (directory / "journal.sqlite").read_bytes() == before
+    assert "stop it first" in cluster.running[0].call("restore", file).error
+
+
+def test_another_state_or_an_interrupted_restore_does_not_start(
+    new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def error_of_run(directory: Path, state: str) -> str:
+        result = wraft_process("run", "--data", directory, *new_cluster.options, "--state", state)
+        assert result.code == ExitCode.FAILED
+        return result.error
+
+    async def interrupt(storage: Storage, *_: object, **__: object) -> None:
+        await storage.close()
+        raise KeyboardInterrupt
+
+    old, file = new_cluster.start_single("old", state="todo"), tmp_path / "backup"
+    old.run("propose", '{"type": "add", "id": "0123456789abcdef", "title": "Buy milk"}')
+    old.run("backup", file)
+    old.kill()
+    new = new_cluster.member("new", state="todo")
+    new.run("restore", file)
+    error = error_of_run(new.directory, "coordination")
+    assert 'the app "TodoState", but this program is "Coordination"' in error
+    new.start()
+    assert "Buy milk" in new.run("state")
+
+    monkeypatch.setattr("wraft.core.journal.forcing.force_new_cluster", interrupt)
+    assert wraft("restore", file, "--data", tmp_path / "half").code == 130
+    assert "the data directory is incomplete" in error_of_run(tmp_path / "half", "todo")
