@@ -86,6 +86,7 @@ class People:
         self.network = MemoryNetwork()
         self.keepers: list[RunningKeeper] = []
         self.storages: dict[str, MemoryStorage] = {}
+        self.queues: dict[str, dict[int, bytes]] = {}
 
     @asynccontextmanager
     async def visit(self, name: str) -> AsyncIterator[Node[str, list[str]]]:
@@ -98,6 +99,7 @@ class People:
             transport=self.network.transport(),
             config=self.config,
             bootstrap=is_first,
+            queue=self.queues.setdefault(name, {}),
         ) as node:
             yield node
 

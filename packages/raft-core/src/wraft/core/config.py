@@ -96,7 +96,8 @@ class Config(Struct, frozen=True, kw_only=True):
     such members vote, unless a client chooses otherwise."""
     max_members: int = 128
     """How many voters and learners a leader accepts by itself. It sends messages to each of them:
-    ``docs/explanation/performance.md`` has what that costs."""
+    ``docs/explanation/performance.md`` has what that costs. At this limit, a new member takes the
+    place of a disconnected learner, which can come back."""
     learner_timeout: float = 30.0
     """A leader removes a learner that it has not heard for so long. It can come back."""
     replacement_timeout: float = 10.0

@@ -52,6 +52,16 @@ NOTHING: dict[str, Any] = {
         (of("abc", "d"), {"absent": "d", "connected": "e", "max_members": 4}, of("abc", "e")),
         (of("abc", "d"), {"connected": "e", "max_members": 4}, None),
         (of("abcde"), {"connected": "f", "max_members": 3}, None),
+        # As few learners are evicted as the new peers need.
+        (of("a", "bc"), {"connected": "x", "evictable": "cb", "max_members": 4}, of("a", "bcx")),
+        (of("a", "bc"), {"connected": "x", "evictable": "cb", "max_members": 3}, of("a", "bx")),
+        (of("a", "bc"), {"connected": "xy", "evictable": "c", "max_members": 3}, of("a", "bx")),
+        (of("a", "bc"), {"evictable": "cb", "max_members": 2}, None),
+        (
+            of("a", "bcd"),
+            {"connected": "xy", "absent": "b", "evictable": "bcd", "max_members": 4},
+            of("a", "dxy"),
+        ),
         # A client's choice has priority.
         (replace(of("abc"), tombstones=("d", "e")), {"connected": "de"}, None),
         (replace(of("ab", "c"), target_size=2), {"caught_up": "c"}, None),

@@ -70,6 +70,19 @@ def test_a_learner_that_is_disconnected_for_long_is_dropped() -> None:
     assert connect(member, "b").configuration == of("a", "b")
 
 
+def test_a_new_peer_evicts_the_disconnected_learner_that_is_silent_the_longest() -> None:
+    member = single_voter("bcd", Config(target_size=1, max_members=4))
+    member.step(after=HEARTBEAT)
+    member.accept("b")
+    assert connect(member, "ce").configuration == of("a", "bce")
+
+
+def test_no_voter_keeper_or_connected_learner_is_evicted() -> None:
+    member = settled(of("abc", ["@k", "d"]), Config(max_members=5))
+    assert appended(connect(member, "bde")) == []
+    assert appended(connect(member, "be")) == [of("abc", ["@k", "e"])]
+
+
 def test_a_cluster_does_not_undo_a_requested_change() -> None:
     member = settled(of("abc", "d"))
     connect(member, "bcd")

@@ -16,6 +16,9 @@ A few members vote, up to the target size. All others are learners. The leader c
   before. A single voter gives way only to a process, because it could not continue alone any more.
 - Nobody replaces a voter for being there longer: each change costs a little.
 
+If a peer connects while the cluster has ``Config.max_members``, it takes the place of a learner
+that is disconnected. That one gets no tombstone, so it joins again when it returns.
+
 A person's choice has priority: a member that ``Admin.change_members`` has made a voter or a learner
 stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
 While a window votes by a person's choice, other windows may vote beside processes, too.
@@ -36,7 +39,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.extensions.state_versions import outdated_members
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import NodeId, name_of
+from wraft.core.types import NodeId, is_keeper, name_of
 from wraft.core.wire.messages import NO_HEADER, Header
 
 # --- what the leader observes of its peers --------------------------------------------------------
@@ -88,6 +91,7 @@ def next_configuration(
         target_size=target_size,
         max_members=config.max_members,
         disconnected=disconnected,
+        evictable=_evictable(raft, leadership),
     ) or _next_exchange(raft, leadership, ready)
 
 
@@ -103,7 +107,19 @@ def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | No
         absent=[learner for learner in others if _is_absent(raft, leadership, learner, own)],
         target_size=0,
         max_members=raft.config.max_members,
+        evictable=_evictable(raft, leadership),
     )
+
+
+def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
+    """Return the disconnected learners except keepers, first those that are silent the longest.
+
+    ``Config.learner_timeout`` alone does not free their places, because it starts again with each
+    leader, and a visitor may lead for only a few seconds.
+    """
+    away = set(raft.configuration.learners) - raft.connected - {raft.node_id}
+    learners = [learner for learner in away if not is_keeper(learner)]
+    return sorted(learners, key=lambda one: (leadership.progress[one].last_heard, one))
 
 
 def _only_processes_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
@@ -306,6 +322,7 @@ def next_growth(
     target_size: int,
     max_members: int,
     disconnected: Iterable[NodeId] = (),
+    evictable: Iterable[NodeId] = (),
 ) -> Configuration | None:
     """Return the next configuration with more voters or other learners, or None.
 
@@ -320,6 +337,7 @@ def next_growth(
     :param caught_up: the learners that can become voters, the best first
     :param absent: the learners to drop
     :param disconnected: the voters that are not connected
+    :param evictable: the learners to drop if new peers need their places, in this order
     """
     if configuration.is_joint:
         return None
@@ -335,6 +353,10 @@ def next_growth(
     learners = set(configuration.learners) - set(absent)
     free = max_members - len(configuration.voters) - len(learners)
     new = sorted(set(connected) - configuration.members - set(configuration.tombstones))
+    if new and free < len(new):
+        evicted = [learner for learner in evictable if learner in learners][: len(new) - free]
+        learners.difference_update(evicted)
+        free += len(evicted)
     learners.update(new[: max(free, 0)])
     if new and free < len(new):
         vacant = {name_of(voter) for voter in disconnected} - {"", *map(name_of, learners)}

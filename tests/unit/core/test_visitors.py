@@ -1,0 +1,57 @@
+"""People who visit once do not use up the places of a cluster."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.test_keepers import CONFIG, People
+from tests.waiting import eventually
+from wraft.core import Node
+
+SMALL = replace(CONFIG, max_members=4, target_size=1, learner_timeout=1e6, propose_timeout=1)
+
+
+async def wait_until_admitted(node: Node[str, list[str]]) -> None:
+    await eventually(lambda: node.node_id in node.status().learners, f"{node.node_id} to join")
+
+
+async def test_two_people_work_together_after_more_visitors_than_places() -> None:
+    """Each visitor leads for less than `learner_timeout`, so that never removes a learner."""
+    people = People(SMALL)
+    await people.begin()
+    for number in range(2 * SMALL.max_members):
+        await people.add(f"visitor{number}", "x")
+    async with people.visit("yan") as yan:
+        await yan.propose("from yan")
+        async with people.visit("zoe") as zoe:
+            await zoe.propose("from zoe")
+            await eventually(lambda: zoe.state.items[-2:] == ["from yan", "from zoe"])
+            status = zoe.status()
+    assert status.voters == ("@0",)
+    assert len(status.learners) == SMALL.max_members - 1
+    assert {"yan", "zoe"} <= set(status.learners)
+    assert not status.tombstones
+
+
+@pytest.mark.parametrize("is_kept", [False, True])
+async def test_an_evicted_visitor_returns_with_its_pending_changes(*, is_kept: bool) -> None:
+    people = People(SMALL)
+    async with people.visit("ann") as ann:
+        if is_kept:
+            await people.keep(ann)
+        async with people.visit("bob") as bob:
+            await bob.propose("online")
+            others = people.network.peers("bob")
+            for peer in others:
+                people.network.disconnect("bob", peer)
+            bob.enqueue("offline")
+        for peer in others:
+            people.network.connect("bob", peer)
+        for number in range(SMALL.max_members):
+            async with people.visit(f"visitor{number}") as visitor:
+                await visitor.propose("x")
+                await wait_until_admitted(visitor)
+        assert "bob" not in ann.status().learners
+        async with people.visit("bob") as bob:
+            await eventually(lambda: "offline" in bob.state.items)
+            assert bob.state.items == ["online", *"x" * SMALL.max_members, "offline"]
+            assert not people.queues["bob"]
