@@ -293,6 +293,13 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # The server of a keeper
     Mutant(
+        "copies age by the machine's date",
+        "test_a_wrong_date_deletes_no_copy",
+        "keeper/group_commit.py",
+        "self._counted = date, days",
+        "self._counted = date, date",
+    ),
+    Mutant(
         "a keeper deletes the write-ahead log that a crash has left",
         "test_a_keeper_that_is_killed_under_load_loses_nothing",
         "keeper/sqlite.py",

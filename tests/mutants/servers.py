@@ -218,6 +218,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "if verdict not in {Verdict.ACCEPTED, Verdict.EXPIRED}:",
     ),
     Mutant(
+        "tokens that seem expired are deleted although there is space",
+        "test_tokens_that_only_a_wrong_clock_sees_as_expired_are_kept",
+        "node/service/tokens.py",
+        "if revoked - deleted <=",
+        "if len(ended) - deleted <=",
+    ),
+    Mutant(
         "a new token overtakes the revocation of its creator",
         "test_a_token_makes_no_token_after_it_was_revoked",
         "node/service/tokens.py",

@@ -176,12 +176,28 @@ async def test_copies_that_nobody_uses_are_deleted(
         await asyncio.gather(*map(visit, range(40)))
         set_day(120)
         await visit(0)
-    set_day(140)
-    async with keeper(tmp_path, "--keep-days", "30") as server:
+    set_day(140)  # the third day on which the keeper runs
+    async with keeper(tmp_path, "--keep-days", "1") as server:
         await eventually(lambda: server.metrics.keeper["expired"] == 39)
         for room in 0, 1:
             async with KeeperClient(server.port, room) as ann:
                 assert ((await ann.ask(ann.hello())).keeper_id is None) == bool(room)
+
+
+@pytest.mark.parametrize("days", [(20_000, 30_000, 20_000), (20_000, 0, 20_001)])
+async def test_a_wrong_date_deletes_no_copy(
+    days: tuple[int, ...], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Each start begins with a sweep, and then gets a new copy."""
+    for room, day in enumerate(days):
+        clock = SimpleNamespace(time=lambda day=day: day * 86_400, monotonic=time.monotonic)
+        monkeypatch.setattr(group_commit, "time", clock)
+        async with keeper(tmp_path, "--keep-days", "30") as server:
+            async with KeeperClient(server.port, room) as ann:
+                await ann.enter()
+            for earlier in range(room):
+                async with KeeperClient(server.port, earlier) as ann:
+                    assert (await ann.ask(ann.hello())).keeper_id is not None
 
 
 @pytest.mark.parametrize(

@@ -145,7 +145,7 @@ async def test_a_viewer_does_not_keep_a_copy_from_expiring(
             await viewer.watch()
             await viewer.fetch()
     set_day(140)
-    async with keeper(tmp_path, "--keep-days", "30") as server:
+    async with keeper(tmp_path, "--keep-days", "1") as server:
         await eventually(lambda: server.metrics.keeper["expired"] == 1)
 
 

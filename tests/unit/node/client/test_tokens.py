@@ -287,7 +287,7 @@ async def test_a_restore_brings_back_the_tokens_of_the_backup() -> None:
 async def test_tokens_that_have_ended_make_room_and_valid_ones_never(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(tokens, "_KEPT_AFTER_END", 1)
+    monkeypatch.setattr(tokens, "_KEPT_REVOKED", 1)
     async with cluster() as members:
         store = members.members[0].tokens
         for name in "abc":

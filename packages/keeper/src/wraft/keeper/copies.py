@@ -77,7 +77,7 @@ def choose_part() -> int:
 class Transaction:
     """The copies of some rooms, from the `begin` of a transaction to its `commit`.
 
-    :param today: days since 1970
+    :param today: on how many days the keeper has run
     :param notes_use: whether to write down that a copy was used today, if nothing else changes
     """
 

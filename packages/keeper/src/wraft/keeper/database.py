@@ -6,7 +6,8 @@ from typing import Any, Final, Protocol
 VERSION: Final = 1
 """Of the tables, and of the values in them."""
 
-# `number` is the keeper's id in a cluster. `day` is that of the last use, since 1970.
+# `number` is the keeper's id in a cluster. `day` is that of the last use: the number of rows that
+# `keeper_days` had then. That table has each date on which the keeper ran, in days since 1970.
 # The totals are the sums of all rows: with one row, all processes would wait for each other.
 _TABLES: Final = """
 CREATE TABLE keeper_copies (
@@ -23,6 +24,7 @@ CREATE TABLE keeper_chunks (
     data {bytes} NOT NULL, PRIMARY KEY (number, name, place)
 );
 CREATE TABLE keeper_totals (part BIGINT PRIMARY KEY, copies BIGINT NOT NULL, size BIGINT NOT NULL);
+CREATE TABLE keeper_days (date BIGINT PRIMARY KEY);
 CREATE TABLE keeper_version (version BIGINT NOT NULL);
 INSERT INTO keeper_version VALUES ({version})
 """

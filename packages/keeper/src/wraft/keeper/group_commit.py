@@ -70,6 +70,8 @@ class GroupCommit:
         self._idle = asyncio.Event()
         self._idle.set()
         self._next_report = 0.0
+        self._counted: tuple[int, int] | None = None
+        """The date at which this process last counted the days, and their number."""
 
     async def open(self, location: str) -> None:
         """See `open_database`."""
@@ -122,7 +124,7 @@ class GroupCommit:
                 self._database,
                 self._limits,
                 {job.room for job in jobs if job.room is not None},
-                today=int(time.time() // SECONDS_IN_DAY),
+                today=self._today(),
                 notes_use=not is_retry,
             )
             results = [_attempt(job, transaction) for job in jobs]
@@ -135,6 +137,27 @@ class GroupCommit:
             # If the commit was durable after all, the job is like a message that came twice.
             return [self._run([job], is_retry=True)[0] for job in jobs]
         return results
+
+    def _today(self) -> int:
+        """Return on how many different dates the keeper has run.
+
+        Copies age by this count, so a clock that jumps by years in either direction adds one day.
+        """
+        database, date = self._database, int(time.time() // SECONDS_IN_DAY)
+        if self._counted is None or self._counted[0] != date:
+            try:
+                database.begin(())
+                database.execute(
+                    "INSERT INTO keeper_days VALUES (?) ON CONFLICT DO NOTHING", (date,)
+                )
+                database.commit()
+            except DatabaseError as error:
+                if not error.is_full:  # On a full disk the copies must stay readable.
+                    raise
+                database.rollback()
+            ((days,),) = database.execute("SELECT COUNT(*) FROM keeper_days")
+            self._counted = date, days
+        return self._counted[1]
 
     def _explain(self, error: Exception) -> RefusalError:
         is_expected = isinstance(error, DatabaseError)

@@ -150,7 +150,8 @@ class Node(Generic[Command, Result]):
         self._snapshot_on_exit = snapshot_on_exit
         self._rng = rng or Random()
         self._clock = clock
-        self._wall_clock = wall_clock
+        self.wall_clock = wall_clock
+        """This member's own clock. Unlike ``now``, it goes back when it is corrected."""
         self._notifications = Notifications(self._machine)
         self._driver: Driver | None = None
         self._thread: NodeThread | None = None
@@ -683,7 +684,7 @@ class Node(Generic[Command, Result]):
             storage=storage,
             send=self._transport.send,
             clock=self._clock,
-            wall_clock=self._wall_clock,
+            wall_clock=self.wall_clock,
             pumped=lambda: self._on_pumped(driver),
         )
         driver.corruption.keep = self._keep_corrupt

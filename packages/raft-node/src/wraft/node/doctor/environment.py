@@ -19,11 +19,9 @@ from typing import Final
 
 from wraft.core import name_of
 from wraft.node.data_directory import journal_bytes
-from wraft.node.doctor.finding import Finding
+from wraft.node.doctor.finding import MAX_CLOCK_DIFFERENCE, Finding
 from wraft.transport.common import AddressReport
 
-MAX_CLOCK_DIFFERENCE: Final = 5.0
-"""Seconds."""
 RENEW_BEFORE: Final = 14 * 86_400.0
 """Seconds before a certificate expires."""
 _NEVER: Final = 250_000_000_000.0
@@ -128,13 +126,13 @@ def check_clocks(reports: Sequence[AddressReport]) -> Finding:
     worst = max(reports, key=lambda report: abs(report.clock_ahead))
     ahead = worst.clock_ahead
     if abs(ahead) <= MAX_CLOCK_DIFFERENCE:
-        return Finding("clocks", f"All clocks agree within {max(abs(ahead), 0.1):.1f} seconds.")
+        return Finding("clocks", f"The machines agree within {max(abs(ahead), 0.1):.1f} seconds.")
     direction = "ahead of" if ahead > 0 else "behind"
     return Finding(
         "clocks",
         f"The clock of {worst.member} is {abs(ahead):.0f} seconds {direction} this machine's.",
-        "Let both follow a time server, for example with chrony. The cluster does not need it, but "
-        "logs and certificates of your own do.",
+        "Let both follow a time server, for example with chrony. Raft does not need it, but "
+        "`Context.now`, the expiry of tokens, and certificates of your own do.",
     )
 
 

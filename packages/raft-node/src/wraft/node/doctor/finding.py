@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 import msgspec
 
@@ -14,6 +15,9 @@ from wraft.node.member.requests import Report
 from wraft.node.stuck_entry import skip_advice
 from wraft.transport.keeper import KeeperInfo
 from wraft.transport.webrtc import IntroducerStatus
+
+MAX_CLOCK_DIFFERENCE: Final = 5.0
+"""Seconds."""
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -39,6 +43,7 @@ def examine_report(report: Report) -> Iterator[Finding]:
     yield check_versions(report)
     yield check_states(report.status)
     yield from check_size(report.status)
+    yield from check_log_time(report.log_time_ahead)
     yield from check_keepers(report.keepers, report.status)
     yield from check_introducers(report.introducers)
 
@@ -137,6 +142,19 @@ def check_size(status: Status) -> Iterator[Finding]:
             "snapshot",
             f"The log grows with each write, because {status.compaction_problem}.",
             "Make space on the disk, or correct the State. The member tries again by itself.",
+        )
+
+
+def check_log_time(ahead: float) -> Iterator[Finding]:
+    """Report if the time of the log is ahead of the member's clock by `ahead` seconds."""
+    if ahead > MAX_CLOCK_DIFFERENCE:
+        amount = f"{ahead / 86_400:.0f} days" if ahead > 2 * 86_400 else f"{ahead:.0f} seconds"
+        yield Finding(
+            "time",
+            f"`Context.now` is {amount} ahead of this member's clock.",
+            "Correct the clocks of all members. If they are right, an earlier leader's was ahead. "
+            "`Context.now` never goes back, so it stays ahead, and timers for a date run early. "
+            "If the State needs the true date, restore a backup from before that.",
         )
 
 

@@ -161,6 +161,8 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     storage_bytes: Count
     introducers: tuple[IntroducerStatus, ...] = ()
     keepers: tuple[KeeperInfo, ...] = ()
+    log_time_ahead: float = 0.0
+    """Seconds by which `Context.now` is ahead of the member's wall clock."""
 
 
 class GetStatus(Request[Report], frozen=True):
@@ -179,6 +181,7 @@ class GetStatus(Request[Report], frozen=True):
             uptime=time.monotonic() - member.started,
             introducers=tuple(map(for_operator, webrtc.introducers)) if webrtc else (),
             keepers=keeper.keepers if keeper else (),
+            log_time_ahead=max(member.node.now() - member.node.wall_clock(), 0.0),
             links=member.peer_stats(),
             storage_bytes=journal_bytes(member.data_directory) if member.data_directory else 0,
         )

@@ -1,4 +1,8 @@
-"""The tokens of a cluster's clients. They are in its replicated metadata, without their secrets."""
+"""The tokens of a cluster's clients. They are in its replicated metadata, without their secrets.
+
+Each member judges expiry by its own wall clock. `Node.now` never goes back, so with it one wrong
+clock would expire tokens permanently.
+"""
 
 from __future__ import annotations
 
@@ -22,8 +26,8 @@ _TIMEOUT: Final = 30.0
 _PREFIX: Final = "token/"
 _MAX_BYTES: Final = 64 * 1024
 """Of all tokens together. The rest of the metadata is for other uses of `Admin.set_metadata`."""
-_KEPT_AFTER_END: Final = 32
-"""So many revoked or expired tokens stay, the latest. A member can prove to their clients why."""
+_KEPT_REVOKED: Final = 32
+"""The latest revoked tokens stay, so that a member can prove to their clients why they ended."""
 _MAX_NAME: Final = 64
 _PAUSE: Final = 0.1
 """Seconds at most before the next try, if another change came first."""
@@ -109,7 +113,7 @@ class Tokens:
                 verdict = self.validity(creator)[0]
                 if creator and verdict is not Verdict.ACCEPTED:
                     raise OperationRefused(verdict.explain(creator))
-                now, admin = self._node.now(), self._node.admin
+                now, admin = self._node.wall_clock(), self._node.admin
                 ends = inf if expires is None else now + expires
                 record = _Record(verifier_of(token), name, rights, now, ends)
                 values, index = self._adding(token.id, record), admin.metadata_index
@@ -123,15 +127,22 @@ class Tokens:
                     return text
 
     def _adding(self, token_id: str, record: _Record) -> dict[str, bytes | None]:
-        """Return the change that adds a token, and deletes as many old ones as it must."""
-        records, new, now = self._records(), _encode(record), record.created
+        """Return the change that adds a token, and deletes as many old ones as it must.
+
+        This member's clock may be ahead. So an expired token is deleted only if its space is
+        needed, and if it had already expired when another stored token was created.
+        """
+        records, new = self._records(), _encode(record)
+        now = min(record.created, max((one.created for one in records.values()), default=0.0))
         ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
-        ended.sort(key=lambda one: records[one].ends)
+        ended.sort(key=lambda one: (not records[one].is_revoked, records[one].ends))
+        revoked = sum(one.is_revoked for one in records.values())
         sizes = {one: len(_PREFIX + one) + len(_encode(records[one])) for one in records}
         size = sum(sizes.values()) + len(_PREFIX + token_id) + len(new)
         values: dict[str, bytes | None] = {_PREFIX + token_id: new}
-        while len(ended) > _KEPT_AFTER_END or (ended and size > _MAX_BYTES):
-            oldest = ended.pop(0)
+        for deleted, oldest in enumerate(ended):
+            if revoked - deleted <= _KEPT_REVOKED and size <= _MAX_BYTES:
+                break
             values[_PREFIX + oldest] = None
             size -= sizes[oldest]
         if size > _MAX_BYTES:
@@ -188,7 +199,7 @@ class Tokens:
             revoked |= left
 
     async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
-        now = self._node.now()
+        now = self._node.wall_clock()
         values = {
             _PREFIX + one: _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
             for one, record in records.items()
@@ -207,7 +218,7 @@ class Tokens:
         record = self._records().get(token_id)
         if record is None:
             return None
-        verdict = record.verdict(self._node.now())
+        verdict = record.verdict(self._node.wall_clock())
         return TokenInfo(
             id=token_id,
             name=record.name,
@@ -222,11 +233,11 @@ class Tokens:
         record = self._records().get(token_id)
         if record is None:
             return Admission(Verdict.UNKNOWN)
-        return Admission(record.verdict(self._node.now()), record.verifier)
+        return Admission(record.verdict(self._node.wall_clock()), record.verifier)
 
     def validity(self, token_id: str) -> tuple[Verdict, float]:
         """Return whether a token is valid now, and for how many more seconds."""
-        record, now = self._records().get(token_id), self._node.now()
+        record, now = self._records().get(token_id), self._node.wall_clock()
         return (
             (Verdict.UNKNOWN, 0.0) if record is None else (record.verdict(now), record.ends - now)
         )
