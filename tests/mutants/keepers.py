@@ -5,6 +5,20 @@ from tests.mutants.planting import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     # The algorithm
     Mutant(
+        "a member believes any server that claims to be a keeper",
+        "test_no_reply_of_an_unnamed_keeper_changes_a_member",
+        "core/consensus/extensions/fetching.py",
+        "if keepers.is_unnamed(raft, keeper):",
+        "if False:",
+    ),
+    Mutant(
+        "a member takes a signed log that is behind its own",
+        "test_a_former_keeper_cannot_return_by_replaying_the_entry_that_named_it",
+        "core/consensus/extensions/fetching.py",
+        " and end > (raft.log.last_term, raft.log.last_index)",
+        "",
+    ),
+    Mutant(
         "an entry of an older term commits by counting replicas",
         "test_no_history_breaks_an_invariant",
         "core/consensus/replication.py",

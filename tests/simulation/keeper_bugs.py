@@ -68,7 +68,7 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a member fetches from a log that is not ahead",
-        "on_fetch_reply",
+        "_on_voter_reply",
         "_is_ahead(raft, reply) and current.source",
         "current.source",
         (),
@@ -76,7 +76,7 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a member fetches entries without their term",
-        "on_fetch_reply",
+        "_on_voter_reply",
         "if reply.term > raft.term:",
         "if False:",
         (),
@@ -84,11 +84,19 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a member stays in its term after a fetch has truncated its log",
-        "_take",
+        "_merge",
         "raft.become_follower(raft.term + 1, None)",
         "pass",
         (),
         shown_by="test_a_member_leaves_the_term_of_a_leader_whose_entries_it_drops",
+    ),
+    Bug(
+        "a member fetches from a log that lacks a committed entry",
+        "_on_voter_reply",
+        "not _lacks_committed(raft, keeper, reply)",
+        "True",
+        (),
+        shown_by="test_a_member_takes_nothing_from_a_log_that_is_ahead_but_lacks_a_committed_entry",
     ),
     Bug(
         "a candidate fetches and goes on",
@@ -100,7 +108,7 @@ KEEPER_BUGS = (
     ),
     Bug(
         "a member commits other entries than the keeper has",
-        "on_fetch_reply",
+        "_on_voter_reply",
         "raft.log.term_at(reply.last_index) == reply.last_term",
         "raft.log.last_index >= reply.commit_index",
         (),

@@ -1,5 +1,6 @@
 """What a keeper forges, moves or repeats is dropped, and reported."""
 
+import asyncio
 from collections.abc import Callable
 from functools import partial
 
@@ -143,6 +144,39 @@ async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
         assert (bob.node.status().last_log_index, bob.node.status().problem) == (0, None)
         room.keepers[0].tamper = lambda frame: [frame]
         assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
+
+
+@pytest.mark.slow
+@pytest.mark.real_clock
+async def test_a_server_without_the_key_cannot_commit_a_write(room: Room) -> None:
+    """It makes up a copy, and relays. Then the leader loses both other voters, and proposes."""
+    room.config = replace(room.config, election_timeout=1.0)
+    impostor = await room.add_keeper()
+    async with room.visit("ann", bootstrap=True) as ann:
+        await ann.transport._running().keepers[0].create_copy()
+        async with room.visit("bob"), room.visit("eve"):
+            await eventually(lambda: len(ann.node.status().voters) == 3)
+            await ann.node.admin.transfer_leadership(id_of("ann"))
+            await ann.node.propose("milk")
+            impostor.tamper = lambda frame: [] if isinstance(frame, frames.Relay) else [frame]
+            write = asyncio.create_task(ann.node.propose("lost"))
+        await eventually(lambda: ann.node.status().leader is None)
+        status, polls = ann.node.status(), list[FetchLog]()
+        assert status.last_log_index > status.commit_index
+
+        def tamper(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+            if not isinstance(frame, frames.Raft):
+                return [frame]
+            reply, last = decode_message(frame.payload), status.last_log_index
+            assert isinstance(reply, FetchReply)
+            polls.append(reply.request)
+            lie = FetchReply(status.term, last, status.last_log_term, last, reply.request, None)
+            return [replace(frame, payload=encode_message(lie))]
+
+        impostor.tamper = tamper
+        await eventually(lambda: len(polls) > 1 or write.done())
+        assert (write.done(), ann.items) == (False, ["milk"])
+        write.cancel()
 
 
 @pytest.mark.real_clock

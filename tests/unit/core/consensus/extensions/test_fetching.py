@@ -22,6 +22,7 @@ from wraft.core.errors import Diverged
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
 from wraft.core.types import NOOP, Entry, Index, Role, Term
 from wraft.core.wire.messages import (
+    Acknowledged,
     AppendEntries,
     AppendReply,
     FetchLog,
@@ -187,11 +188,29 @@ def test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads() 
 
 
 def test_a_member_leaves_the_term_of_a_leader_whose_entries_it_drops() -> None:
-    """Figure 8: the leader of term 4 has sent it the entry of term 2, and counts on that."""
-    member = Member([2], configuration=THREE, term=4)
+    """Figure 8: the leader has sent it the entry of term 2, and would take it for a clone."""
+    leader = Member([2], node_id="b", configuration=THREE, term=3)
+    voters = [StoredKeeper((), THREE, name=name) for name in ("@1", "@2")]
+    out = connect(leader, *voters)
+    for _ in "poll", "pre-vote", "vote":
+        out = [exchange(leader, keeper, out) for keeper in voters][-1]
+    term = leader.raft.term
+    leader.accept("a", 2)
+    member = Member([2], configuration=THREE, term=term)
     fetch(member, StoredKeeper(entries([3], 2), THREE))
     assert terms(member.raft) == [1, 3]
-    assert member.raft.term == 5
+    [refusal] = sent(member.receive("b", AppendEntries(term, 2, 2, 0, ())), AppendReply)
+    member.receive("b", *sent(leader.receive("a", refusal), Acknowledged))
+    assert member.raft.term > term
+
+
+def test_a_member_takes_nothing_from_a_log_that_is_ahead_but_lacks_a_committed_entry() -> None:
+    """Figure 8: the leader of term 4 has committed the entry of term 2."""
+    member = Member([2], configuration=THREE, term=4)
+    member.follow(commit=2)
+    member.wait()
+    fetch(member, StoredKeeper(entries([3, 3], 2), THREE))
+    assert terms(member.raft) == [1, 2]
 
 
 def test_a_candidate_that_fetches_counts_no_more_votes() -> None:

@@ -103,6 +103,8 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
 
 def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
     """Count a reply, if it belongs to the current election."""
+    if keepers.is_unnamed(raft, sender):
+        return
     undecided = None if raft.candidacy is None else raft.candidacy.undecided
     if undecided is not None and message.granted and not message.pre:
         raft.become_candidate_again(undecided)

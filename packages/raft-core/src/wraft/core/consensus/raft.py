@@ -203,11 +203,12 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
       wants the election, the request counts (thesis, 3.10).
     - So is any message of a non-member. If that is the new leader, the old one steps down soon.
     - No election can have led to this term, so it is ignored.
+    - So is the term of a keeper that does not vote.
 
     A message with an older term is ignored. If its sender waits for a reply, it gets this
     member's term.
     """
-    if not is_credible(message.term, raft.term):
+    if not is_credible(message.term, raft.term) or keepers.ignores_term(raft, sender):
         return False
     if generation_of(message.term) != generation_of(raft.term):
         return removal.on_other_generation(raft, sender, message)

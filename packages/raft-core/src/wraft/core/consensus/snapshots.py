@@ -3,6 +3,8 @@
 See section 7 of the paper and chapter 5 of the thesis.
 """
 
+from typing import Final
+
 from wraft.core.config import SNAPSHOT_BYTES, TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
@@ -14,6 +16,8 @@ from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Index, NodeId, is_keeper
 from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
+
+_NEWER_FORMAT: Final = "its snapshot has a newer format: update this member"
 
 # --- taken here ---------------------------------------------------------------------------------
 
@@ -179,30 +183,36 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
 
 
 def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot | None:
-    """Add a chunk. Return the snapshot if it is complete and valid.
+    """Add a chunk. Return the snapshot if it is complete and valid; see ``decode``."""
+    if chunk.digest == raft.unreadable_digest:
+        raft.incompatible.append((sender, _NEWER_FORMAT))
+        return None
+    incoming = raft.incoming
+    if incoming is None or not incoming.includes(chunk):
+        incoming = raft.incoming = IncomingSnapshot(chunk)
+    incoming.add(chunk)
+    if not incoming.is_complete:
+        return None
+    raft.incoming = None
+    return decode(raft, sender, incoming)
+
+
+def decode(raft: RaftState, sender: NodeId, incoming: IncomingSnapshot) -> Snapshot | None:
+    """Return a complete snapshot if it is valid.
 
     If only a later version can read it, its digest becomes ``unreadable_digest``.
 
     :raises Diverged: it is of another history
     """
-    if chunk.digest != raft.unreadable_digest:
-        incoming = raft.incoming
-        if incoming is None or not incoming.includes(chunk):
-            incoming = raft.incoming = IncomingSnapshot(chunk)
-        incoming.add(chunk)
-        if not incoming.is_complete:
-            return None
-        raft.incoming = None
-        try:
-            snapshot = incoming.decode(has_digest=not is_keeper(sender))
-        except UnsupportedVersion:
-            raft.unreadable_digest = chunk.digest
-        else:
-            if snapshot is not None:
-                keepers.check_snapshot(raft, sender, snapshot)
-            return snapshot
-    raft.incompatible.append((sender, "its snapshot has a newer format: update this member"))
-    return None
+    try:
+        snapshot = incoming.decode(has_digest=not is_keeper(sender))
+    except UnsupportedVersion:
+        raft.unreadable_digest = incoming.digest
+        raft.incompatible.append((sender, _NEWER_FORMAT))
+        return None
+    if snapshot is not None:
+        keepers.check_snapshot(raft, sender, snapshot)
+    return snapshot
 
 
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:

@@ -253,6 +253,7 @@ class RaftState:
         """Drop what only a member without a leader needs."""
         self.log_summaries.clear()
         self.keepers.poll = None
+        self.keepers.downloads.clear()
         self.versions.has_waited = False
 
     def vote_for(self, candidate: NodeId) -> None:

@@ -65,7 +65,7 @@ class Status(Struct, frozen=True, kw_only=True):
     target_size: int
     """Up to how many voters the cluster grows by itself."""
     connected: tuple[NodeId, ...]
-    """The peers that this member is connected to."""
+    """The peers that this member is connected to, except keepers that its cluster does not use."""
     fault_tolerance: int
     """How many voters may fail without stopping the cluster. Only those count that are connected,
     keep up and do not recover."""
@@ -176,6 +176,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
     """
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if problem is None else raft.connected
+    unused = {*raft.keepers.connected} - configuration.members if configuration.voters else set()
     recovering_members, lagging = known_recovering(raft), lagging_members(raft)
     return Status(
         node_id=raft.node_id,
@@ -204,7 +205,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         state_versions=members_versions(raft),
         outdated_members=tuple(sorted(outdated_members(raft))),
         voter_priorities=_voter_priorities(raft),
-        connected=tuple(sorted(raft.connected)),
+        connected=tuple(sorted(raft.connected - unused)),
         fault_tolerance=_fault_tolerance(raft, alive - recovering_members - lagging),
         lagging_members=tuple(sorted(lagging)),
         recovering=raft.amnesia.recovering,

@@ -149,8 +149,12 @@ class NewLink:
         )
 
     def _others_say_closed(self, status: Status) -> bool:
-        """This is only the word of a keeper or a device, so it counts only while nobody leads."""
-        keepers = () if self._keepers is None else self._keepers.keepers
+        """This is only the word of a keeper or a device, so it counts only while nobody leads.
+
+        A device that knows that the cluster uses no keepers does not believe one.
+        """
+        may_be_kept = status.keepers or not status.voters
+        keepers = self._keepers.keepers if self._keepers is not None and may_be_kept else ()
         return status.leader is None and (
             any(keeper.is_closed for keeper in keepers)
             or any(log.closed for log in status.log_summaries.values())

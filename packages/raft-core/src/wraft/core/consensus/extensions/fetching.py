@@ -10,21 +10,34 @@ Fetching is safe for any member, also for a voter (``docs/explanation/keepers.md
   them. Such a log has every entry that an acknowledgement of this member can commit.
 - It removes no entry in a term whose leader may count on it: it moves on to the next term.
 - A member that leads, or follows a leader, takes nothing. A candidate that takes entries gives up.
+
+Entries and chunks are signed by members, and the transport verifies them. The rest of a reply is
+only the keeper's word, which counts only if the member's configuration names it as a voter. The log
+of any other keeper is *downloaded* separately, until a signed configuration in it does so.
 """
 
+from collections.abc import Sequence
 from typing import Final
 
 from wraft.core.consensus import election, follower, snapshots
+from wraft.core.consensus.configuration import decode_configuration
 from wraft.core.consensus.extensions import keepers
-from wraft.core.consensus.extensions.keepers import Poll
-from wraft.core.consensus.log import follow
+from wraft.core.consensus.extensions.keepers import Download, Poll
+from wraft.core.consensus.log import IncomingSnapshot, Log, follow
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import NodeId, generation_of, is_credible, is_keeper
+from wraft.core.types import (
+    CONFIGURATION,
+    Entry,
+    NodeId,
+    Term,
+    generation_of,
+    is_credible,
+    is_keeper,
+)
 from wraft.core.wire.messages import FetchLog, FetchReply, InstallSnapshot
 
 _ROLLED_BACK: Final = "it has lost committed entries, by a restore perhaps: it gets them again"
-_OLDER_GENERATION: Final = "it keeps this cluster from before a forcing"
 
 
 def on_election_timeout(raft: RaftState) -> None:
@@ -44,8 +57,13 @@ def on_peers_changed(raft: RaftState) -> None:
     """Note which of the connected peers are keepers, and poll if one of them is new."""
     earlier = raft.keepers.connected
     raft.keepers.connected = tuple(sorted(filter(is_keeper, raft.connected)))
-    if not set(earlier).issuperset(raft.keepers.connected):
+    for gone in raft.keepers.downloads.keys() - raft.connected:
+        del raft.keepers.downloads[gone]
+    new = tuple(keeper for keeper in raft.keepers.connected if keeper not in earlier)
+    if raft.configuration.keepers.intersection(new):
         poll(raft)
+    elif new and raft.leader is None:  # A new poll would let any server disturb an election.
+        raft.send(new, FetchLog(raft.commit_index))
 
 
 def poll(raft: RaftState) -> None:
@@ -74,7 +92,13 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         return
     if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
         _on_other_generation(raft, keeper, reply)
-        return
+    elif keepers.is_unnamed(raft, keeper):
+        _on_unnamed_reply(raft, keeper, reply)
+    else:
+        _on_voter_reply(raft, keeper, reply)
+
+
+def _on_voter_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
     is_usable = not _lacks_committed(raft, keeper, reply)
     current = raft.keepers.poll
     if current is None or raft.leader is not None:
@@ -103,12 +127,17 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
 
 
 def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
-    """A forcing removes all other members, and the survivor may never meet them to say so."""
-    if reply.term < raft.term:
-        raft.incompatible.append((keeper, _OLDER_GENERATION))
-    elif raft.leader is None:
+    """A forced recovery removes all other members, and the survivor may never meet them to say so.
+
+    The signature of any entry or chunk covers the generation, so one of them proves the recovery.
+    """
+    if reply.term < raft.term or raft.leader is not None:
+        return
+    if reply.entries or reply.chunk is not None:
         raft.removed = True
         raft.become_follower(raft.term, None)
+    elif not reply.request.limit:
+        raft.send((keeper,), FetchLog(0, 1))
 
 
 def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
@@ -159,12 +188,21 @@ def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None
         return _take_chunk(raft, keeper, reply.chunk)
     if reply.entries and log.term_at(after) == reply.after_term is not None:
         raft.become_follower(raft.term, None)
-        if follower.merge(raft, reply.entries) and reply.last_term < raft.term:
-            raft.become_follower(raft.term + 1, None)
+        _merge(raft, reply.entries, reply.last_term)
         after += len(reply.entries)
         raft.commit_index = max(raft.commit_index, min(reply.commit_index, after))
         return FetchLog(after, limit)
     return FetchLog(raft.commit_index, limit, raft.incoming_offset)
+
+
+def _merge(raft: RaftState, entries: Sequence[Entry], last_term: Term) -> None:
+    """Take entries of a log that ends in ``last_term``.
+
+    The leader of a later term may have sent those that they replace. It would take this member for
+    a clone (``clones``), so the member leaves that term.
+    """
+    if follower.merge(raft, entries) and last_term < raft.term:
+        raft.become_follower(raft.term + 1, None)
 
 
 def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> FetchLog | None:
@@ -209,3 +247,74 @@ def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
         and raft.configuration_index <= committed <= raft.commit_index
         and not raft.configuration.is_joint
     )
+
+
+# --- keepers that the configuration does not name -------------------------------------------------
+
+
+def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
+    """Continue the download from this keeper. Take it once it proves that the keeper votes.
+
+    Each keeper has its own download, so one that stalls delays no other.
+    """
+    if raft.leader is not None or not _is_ahead(raft, reply):
+        return
+    downloads, committed = raft.keepers.downloads, raft.commit_index
+    download = downloads.get(keeper)
+    if download is None or download.commit_index != committed:
+        start = Log(base_index=committed, base_term=raft.log.term_at(committed) or 0)
+        download = downloads[keeper] = Download(committed, start)
+    if reply.request.limit:
+        if reply.request != _next_request(raft, download):
+            return  # A poll has repeated the request.
+        if not _extend(raft, keeper, download, reply):
+            del downloads[keeper]  # The keeper's log has changed. The next poll starts again.
+            return
+    log = download.log
+    end = (log.last_term, log.last_index)
+    if keeper in download.voters and end > (raft.log.last_term, raft.log.last_index):
+        _take_download(raft, download, reply.term)
+    elif (reply.last_term, reply.last_index) > end:
+        raft.send((keeper,), _next_request(raft, download))
+
+
+def _next_request(raft: RaftState, download: Download) -> FetchLog:
+    offset = 0 if download.incoming is None else download.incoming.offset
+    return FetchLog(download.log.last_index, raft.config.max_append_bytes, offset)
+
+
+def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchReply) -> bool:
+    """Add the entries or the chunk in a reply. Return False if they do not continue the log."""
+    chunk = reply.chunk
+    if chunk is None:
+        if not reply.entries or reply.after_term != download.log.last_term:
+            return False
+        download.log.append(reply.entries)
+        for entry in reply.entries:
+            if entry.kind == CONFIGURATION:
+                download.voters = decode_configuration(entry.data).all_voters
+        return True
+    if chunk.last_index <= download.log.last_index or chunk.digest == raft.unreadable_digest:
+        return False
+    if download.incoming is None or not download.incoming.includes(chunk):
+        download.incoming = IncomingSnapshot(chunk)
+    download.incoming.add(chunk)
+    if download.incoming.is_complete:
+        snapshot = snapshots.decode(raft, keeper, download.incoming)
+        if snapshot is None:
+            return False
+        download.log = Log(base_index=snapshot.index, base_term=snapshot.term)
+        download.snapshot, download.incoming = snapshot, None
+        download.voters = snapshot.configuration.all_voters
+    return True
+
+
+def _take_download(raft: RaftState, download: Download, term: Term) -> None:
+    """Take the signed log. It names the keeper, so take its ``term`` too, and poll it again."""
+    log, snapshot = download.log, download.snapshot
+    if snapshot is not None and raft.log.term_at(snapshot.index) != snapshot.term:
+        raft.install(snapshot)
+    raft.become_follower(max(raft.term, log.last_term, term), None)
+    _merge(raft, log.slice(log.first_index, log.last_index + 1), log.last_term)
+    raft.keepers.downloads.clear()
+    poll(raft)

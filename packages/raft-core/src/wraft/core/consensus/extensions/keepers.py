@@ -16,7 +16,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.consensus.log import EncodedSnapshot, Snapshot
+from wraft.core.consensus.log import EncodedSnapshot, IncomingSnapshot, Log, Snapshot
 from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
@@ -43,14 +43,43 @@ class Poll(Struct):
     """Those that lack a committed entry."""
 
 
+class Download(Struct):
+    """The signed log of a keeper that the configuration does not name (``fetching``)."""
+
+    commit_index: Index
+    """This member's, when the download began."""
+    log: Log
+    """The entries after that index, or after ``snapshot``."""
+    snapshot: Snapshot | None = None
+    incoming: IncomingSnapshot | None = None
+    voters: frozenset[NodeId] = frozenset()
+    """Those of the last configuration that has arrived."""
+
+
 class Keepers(Struct):
     """What a member knows about keepers."""
 
     connected: tuple[NodeId, ...] = ()
     poll: Poll | None = None
     """None unless this member has asked them, because it hears no leader."""
+    downloads: dict[NodeId, Download] = {}
     refused_at: tuple[Term, Index] = (0, 0)
     """The term and the commit index when one of them last refused this leader's entries."""
+
+
+def is_unnamed(raft: RaftState, peer: NodeId) -> bool:
+    """Whether the peer is a keeper that nobody has chosen to trust. Any server can claim to be one.
+
+    The configuration must name it as a voter: a learner may be left over from a failed change.
+    """
+    return is_keeper(peer) and peer not in raft.configuration.keepers
+
+
+def ignores_term(raft: RaftState, peer: NodeId) -> bool:
+    """Whether to ignore a peer's term. A keeper that is being added refuses an older leader."""
+    change = None if raft.leadership is None else raft.leadership.change
+    is_requested = change is not None and peer in (change.request.change.keepers or ())
+    return is_unnamed(raft, peer) and not is_requested
 
 
 # --- elections ------------------------------------------------------------------------------------
