@@ -143,6 +143,17 @@ sim: python ## a long simulation: SEEDS=100000 histories, STEPS=400 each, PROFIL
 	@$(BIN)/python -u -m wraft.testing campaign --first $(RUN_SEED) --seeds $(SEEDS) --steps $(STEPS) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
+.PHONY: spec
+spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODELS=, WITHOUT=
+	@test -f "$${TLA2TOOLS:-}" || { echo "Set TLA2TOOLS to the path of tla2tools.jar: see spec/README.md" >&2; exit 1; }
+	@mkdir -p build/spec && cp spec/Keepers.tla build/spec
+	@for model in $(or $(MODELS),$(basename $(notdir $(wildcard spec/*.cfg)))); do \
+	    echo "== Checking spec/$$model.cfg"; \
+	    sed 's/Without = {}/Without = {$(WITHOUT:%="%")}/' spec/$$model.cfg >build/spec/$$model.cfg; \
+	    java -XX:+UseParallelGC -cp "$$TLA2TOOLS" tlc2.TLC -deadlock -metadir build/spec/$$model \
+	        -config $$model.cfg build/spec/Keepers.tla; \
+	done
+
 .PHONY: coverage
 coverage: python ## measure what the tests reach in each folder of the core
 	@echo "== Running the tests of the core"
