@@ -9,7 +9,7 @@ from wraft.core.types import (
     next_generation,
 )
 
-GENERATION = 2**32
+GENERATION = 2**52
 
 
 @pytest.mark.parametrize(
@@ -28,7 +28,7 @@ def test_an_id_that_ends_with_8_digits_begins_with_a_name(node_id: str, name: st
 
 
 @pytest.mark.parametrize("term", [0, 7, GENERATION - 1, GENERATION, GENERATION + 7])
-def test_the_upper_half_of_a_term_is_its_generation(term: int) -> None:
+def test_the_upper_bits_of_a_term_are_its_generation(term: int) -> None:
     assert generation_of(next_generation(term)) == generation_of(term) + 1
     assert generation_of(next_generation(term) - 1) == generation_of(term)
 
@@ -41,7 +41,7 @@ def test_the_upper_half_of_a_term_is_its_generation(term: int) -> None:
         (3 * GENERATION + MAX_TERM_LEAP, 5, True),
         (3 * GENERATION + MAX_TERM_LEAP + 1, 5, False),
         ((MAX_GENERATION_LEAP + 1) * GENERATION, 0, False),
-        (0, 2**40, True),
+        (0, 2**60, True),
     ],
 )
 def test_a_term_is_credible_if_elections_and_recoveries_can_reach_it(

@@ -149,7 +149,7 @@ async def test_a_member_that_asks_and_never_reads_is_sent_away(
 
 def extreme_request(rng: Random) -> Message:
     def number() -> int:
-        return rng.choice([0, 1, 2, 2**31, 2**32, MAX_COUNT // 2, MAX_COUNT - 1, MAX_COUNT])
+        return rng.choice([0, 1, 2, 2**31, 2**52, MAX_COUNT // 2, MAX_COUNT - 1, MAX_COUNT])
 
     term, index, size = number(), number(), rng.choice([1, number()])
     earlier = rng.choice([term, number()])

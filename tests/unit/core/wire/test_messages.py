@@ -52,7 +52,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (VoteReply(3, False, True, True), [2, 3, False, True, True]),
     (
         AppendEntries(3, 6, 2, 5, (Entry(7, 3, NOOP, b""), Entry(8, 3, 1, b"x"))),
-        [3, 3, 6, 2, 5, [[7, 3, 0, b"", 0], [8, 3, 1, b"x", 0]], 0, False, [], b""],
+        [3, 3, 6, 2, 5, [[7, 3, 0, b"", 0], [8, 3, 1, b"x", 0]], 0, False, []],
     ),
     (AppendReply(3, accepted=True, match_index=8), [4, 3, True, 8, 0, 0, 0, 0, False]),
     (AppendReply(3, False, 8, 5, 2, 9, 4, True), [4, 3, False, 8, 5, 2, 9, 4, True]),
@@ -80,8 +80,8 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (Greeting(3, 9), [20, 3, 9]),
     (FetchLog(7, 100), [22, 7, 100, 0]),
     (
-        FetchReply(3, 8, 3, 7, FetchLog(7, 100), 2, (), (Entry(8, 3, 1, b"x"),), None, 40),
-        [23, 3, 8, 3, 7, [22, 7, 100, 0], 2, [], [[8, 3, 1, b"x", 0]], None, 40, False],
+        FetchReply(3, 8, 3, 7, FetchLog(7, 100), 2, 2, (Entry(8, 3, 1, b"x"),), None, 40),
+        [23, 3, 8, 3, 7, [22, 7, 100, 0], 2, 2, [[8, 3, 1, b"x", 0]], None, 40, False],
     ),
     (LogSurvey(), [17]),
     (StateRequest(7, 3, 16), [40, 7, 3, 16]),

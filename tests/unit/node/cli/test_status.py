@@ -123,7 +123,7 @@ def test_changes_and_problems_are_shown() -> None:
             "settled": False,
             "problem": "the disk is full",
             "snapshot_index": 5,
-            "term": 2**32 + 1,
+            "term": 2**52 + 1,
             "incompatible": {"c": "it has version 9"},
         },
         introducers=(IntroducerStatus("ws://i/v1", IntroducerState.LOST, "It cannot be reached."),),

@@ -31,7 +31,7 @@ from wraft.transport.keeper.sealing import (
 )
 
 KEY = "1" * 32
-LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
+LOG = (Entry(5, 2, NOOP, b""), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
 CHUNK = InstallSnapshot(2, 4, 1, 100, b"name", 10, b"state")
 
 Change = Callable[[FetchReply], FetchReply]
@@ -47,7 +47,7 @@ async def honest_reply() -> FetchReply:
     chunk = await seal_request(await log_key(), "ours", CHUNK)
     assert isinstance(append, AppendEntries)
     assert isinstance(chunk, InstallSnapshot)
-    return FetchReply(2, 7, 2, 7, FetchLog(4), 1, append.entries[:1], append.entries, chunk)
+    return FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, append.entries, chunk)
 
 
 def with_entry(reply: FetchReply, **changes: object) -> FetchReply:
@@ -61,12 +61,12 @@ def with_chunk(reply: FetchReply, **changes: object) -> FetchReply:
 
 async def test_what_was_sealed_opens() -> None:
     opened = await open_reply(await log_key(), "ours", await honest_reply())
-    assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, LOG[:1], LOG, CHUNK)
+    assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, LOG, CHUNK)
 
 
-async def test_a_keeper_learns_neither_nonces_nor_who_lags() -> None:
+async def test_a_keeper_does_not_learn_who_lags() -> None:
     heartbeat = AppendEntries(2, 4, 1, 0, ())
-    told = replace(heartbeat, lagging=("bob",), prev_nonce=b"nonce")
+    told = replace(heartbeat, lagging=("bob",))
     assert await seal_request(await log_key(), "ours", told) == heartbeat
 
 
@@ -86,8 +86,7 @@ CHANGES: dict[str, Change] = {
     "another term": partial(with_entry, term=3),
     "another kind": partial(with_entry, kind=SKIPPED),
     "after another entry": lambda reply: replace(reply, after_term=2),
-    "another generation": lambda reply: replace(reply, term=2**32),
-    "another start of a term": lambda reply: replace(reply, term_starts=(LOG[0],)),
+    "another generation": lambda reply: replace(reply, term=2**52),
     "chunk emptied": partial(with_chunk, data=b""),
     "chunk moved": partial(with_chunk, offset=0),
     "chunk of another snapshot": partial(with_chunk, digest=b"other"),

@@ -15,8 +15,8 @@ follows Raft's rules for a follower (paper, figure 2), with these differences:
 and sends the reply once that is durable. The simulator calls the same function.
 """
 
-from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Iterator, Sequence
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
 from typing import Final, Protocol, TypeAlias
 
 from msgspec import Struct
@@ -24,7 +24,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.membership.other_clusters import are_separate
-from wraft.core.types import NOOP, Entry, Index, NodeId, Term, generation_of, is_credible
+from wraft.core.types import Entry, Index, NodeId, Term, generation_of, is_credible
 from wraft.core.wire.messages import (
     ITEM_OVERHEAD,
     NO_HEADER,
@@ -73,8 +73,6 @@ class KeeperState(Struct, frozen=True, array_like=True):
     """The log has the entries after it."""
     incoming: StoredSnapshot | None = None
     """A newer snapshot that is not complete."""
-    term_start: Entry | None = None
-    """The no-op that begins the term of ``snapshot``, if this keeper had it. It has the nonce."""
     is_closed: bool = False
     """This is only the mark that a copy leaves when its link is replaced. It answers nothing."""
 
@@ -195,7 +193,6 @@ class Keeper:
             chunk = _read_chunk(storage, request.offset)
         elif request.limit and after < state.last_index:
             entries = _read_entries(storage, after + 1, min(request.limit, MAX_FETCH_BYTES))
-        starts = (_term_start(storage, index) for index in (after, state.last_index))
         return FetchReply(
             state.term,
             state.last_index,
@@ -203,7 +200,7 @@ class Keeper:
             state.commit_index,
             request,
             _term_at(storage, after),
-            tuple(entry for entry in starts if entry is not None),
+            _term_at(storage, state.commit_index),
             entries,
             chunk,
             None if self._leader is None else int((now - self._heard) * 1000),
@@ -251,12 +248,12 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
         return None
     if prev >= state.base_index and _term_at(storage, prev) != request.prev_log_term:
         # The last entry that may agree, as in ``Log.agreement_hint``.
-        later = _search(bisect_right, storage, request.prev_log_term, min(prev, state.last_index))
-        hint = min(later - 1, prev)
+        stored = range(state.base_index + 1, min(prev, state.last_index) + 1)
+        hint = state.base_index + bisect_right(stored, request.prev_log_term, key=storage.term_at)
         hint_term = _term_at(storage, hint) or 0
         return AppendReply(state.term, False, prev, hint, hint_term, request.read_round)
     for position, entry in enumerate(entries):
-        if entry.index > state.base_index and _term_at(storage, entry.index) != entry.term:
+        if entry.index >= state.base_index and _term_at(storage, entry.index) != entry.term:
             if entry.index <= state.commit_index:
                 return None  # The sender has another history.
             if entry.index <= state.last_index:
@@ -319,7 +316,6 @@ def _collect(
 def _install(storage: KeeperStorage, snapshot: StoredSnapshot) -> None:
     state = storage.state
     if _term_at(storage, snapshot.index) == snapshot.term:
-        state = replace(state, term_start=_term_start(storage, snapshot.index))
         storage.delete_entries(state.base_index + 1, snapshot.index)
     else:
         storage.delete_entries(state.base_index + 1, state.last_index)
@@ -341,24 +337,6 @@ def _term_at(storage: KeeperStorage, index: Index) -> Term | None:
     if index == state.base_index:
         return 0 if state.snapshot is None else state.snapshot.term
     return storage.term_at(index) if state.base_index < index < state.last_index else None
-
-
-def _search(bisect: Callable[..., int], storage: KeeperStorage, term: Term, last: Index) -> Index:
-    """Return where ``term`` belongs among the entries up to ``last``: terms never decrease."""
-    first = storage.state.base_index + 1
-    return first + bisect(range(first, last + 1), term, key=storage.term_at)
-
-
-def _term_start(storage: KeeperStorage, index: Index) -> Entry | None:
-    """Return the no-op that begins the term of an entry, or None if it is unknown."""
-    compacted = storage.state.term_start
-    if compacted is not None and compacted.term == _term_at(storage, index):
-        return compacted
-    if not storage.state.base_index < index <= storage.state.last_index:
-        return None
-    first = _search(bisect_left, storage, storage.term_at(index), index)
-    entry = next(storage.entries_from(first))
-    return entry if entry.kind == NOOP else None
 
 
 def _read_entries(storage: KeeperStorage, first: Index, limit: int) -> tuple[Entry, ...]:

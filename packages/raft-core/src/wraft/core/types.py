@@ -33,7 +33,7 @@ It can begin with a name: see ``name_of``.
 """
 
 Term: TypeAlias = Count
-"""The upper 32 bits are the generation: see ``generation_of``."""
+"""The bits above the lower 52 are the generation: see ``generation_of``."""
 
 Index: TypeAlias = Count
 """The position of an entry in the log. The first entry has index 1; 0 is before it."""
@@ -80,7 +80,7 @@ EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
-    """One entry. Its kind says what ``data`` contains; a NOOP has at most a nonce.
+    """One entry. Its kind says what ``data`` contains; a NOOP has none.
 
     ``time`` is when the leader appended a COMMAND (``driver.log_clock``). It is 0 if the State
     takes no context.
@@ -131,12 +131,13 @@ def is_keeper(node_id: NodeId) -> bool:
 
 # --- terms --------------------------------------------------------------------------------------
 
-GENERATION_BITS: Final = 32
+GENERATION_BITS: Final = 52
 
-MAX_TERM_LEAP: Final = 2**28
-"""How many elections of one generation a member can miss: one in each second for eight years."""
+MAX_TERM_LEAP: Final = 2**51
+"""How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
+large steps (``extensions.keepers``), and this allows for one election a minute for 15 years."""
 
-MAX_GENERATION_LEAP: Final = 2**16
+MAX_GENERATION_LEAP: Final = 2**10
 """How many generations a member can miss."""
 
 

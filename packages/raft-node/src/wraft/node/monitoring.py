@@ -15,6 +15,7 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 from wraft.core import Node, NodeId, RaftError, Role, Status, Storage
 from wraft.core.interfaces import BoundedStorage
 from wraft.core.observability.events import Event, MessagesDropped, RoleChanged
+from wraft.core.types import GENERATION_BITS
 from wraft.node.errors import NodeError
 
 READY_TIMEOUT: Final = 4.0
@@ -105,7 +106,7 @@ def _metrics_of_status(status: Status) -> Iterator[Metric]:
     comparison = status.comparison
     corrupt, mismatch = comparison.corrupt_members, comparison.mismatch
     for name, description, value in (
-        ("term", "The current term.", status.term),
+        ("term", "The current term, without its generation.", status.term % 2**GENERATION_BITS),
         ("leader", "1 on the leader.", int(status.role is Role.LEADER)),
         ("commit_index", "The last committed entry.", status.commit_index),
         ("applied_index", "The last applied entry.", status.applied_index),

@@ -15,7 +15,7 @@ from wraft.core.consensus.effects import (
     ReadRequested,
     SnapshotTaken,
 )
-from wraft.core.consensus.extensions.keepers import MAX_TERM_STARTS
+from wraft.core.consensus.extensions.keepers import MAX_TERM_STARTS, RANDOM_BITS
 from wraft.core.consensus.log import Snapshot, encode_snapshot, prepare_snapshot
 from wraft.core.consensus.membership.changes import apply_change, why_impossible
 from wraft.core.errors import Diverged
@@ -347,11 +347,15 @@ def test_an_outgoing_keeper_may_lack_what_the_new_voters_have_committed() -> Non
     assert not exchange(member, keeper, connect(member, keeper)).incompatible
 
 
-def history(*leaders: tuple[Term, bytes, int]) -> list[Entry]:
-    """Return the entries from 2 on, of leaders with a term, a nonce and a number of commands."""
+def random_term(election: int, random_part: int = 0) -> Term:
+    return election << RANDOM_BITS | random_part
+
+
+def history(*leaders: tuple[Term, int]) -> list[Entry]:
+    """Return the entries from 2 on, of leaders with a term and a number of commands."""
     log: list[Entry] = []
-    for term, nonce, count in leaders:
-        log += [Entry(len(log) + 2, term, NOOP, nonce), *entries([term] * count, len(log) + 3)]
+    for term, count in leaders:
+        log += [Entry(len(log) + 2, term, NOOP, b""), *entries([term] * count, len(log) + 3)]
     return log
 
 
@@ -373,12 +377,54 @@ def snapshot_of(log: list[Entry]) -> Snapshot:
     return snapshot
 
 
-FIRST = history((2, b"common", 2), (3, b"first", 2))
+COMMON, OURS, LATER = random_term(2), random_term(3, 5), random_term(4)
+FIRST = history((COMMON, 2), (OURS, 2))
 SECOND = {
-    "the same terms": history((2, b"common", 2), (3, b"second", 6)),
-    "a later term": history((2, b"common", 2), (4, b"second", 6)),
-    "from within a term": history((2, b"common", 2), (3, b"first", 1), (4, b"second", 6)),
+    "the same election": history((COMMON, 2), (random_term(3, 6), 6)),
+    "a later election": history((COMMON, 2), (LATER, 6)),
+    "from within a term": history((COMMON, 2), (OURS, 1), (LATER, 6)),
 }
+
+
+def test_a_keeper_cannot_make_two_members_lead_in_one_term() -> None:
+    """It lets each of them begin in the same term, however often it deposes them."""
+    won: list[Term] = []
+    for seed in range(3):
+        member = Member(configuration=ONE)
+        member.raft.rng.seed(seed)
+        for _ in range(3):
+            member.step(PeersChanged(frozenset()), after=10.0)
+            won.append(elect(member, StoredKeeper(term=member.raft.term)).raft.term)
+    assert len(set(won)) == len(won)
+    assert len({term % 2**RANDOM_BITS for term in won}) == 3
+
+
+@pytest.mark.parametrize("term,is_random", [(3, False), (OURS, True)])
+def test_without_keepers_terms_are_random_only_if_they_were_before(
+    term: Term, is_random: bool
+) -> None:
+    [request] = sent(Member(term=term).wait(), RequestVote)
+    assert (request.term != term + 1) == is_random
+
+
+@pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])
+@pytest.mark.parametrize("term,commit", [(OURS - 1, 5), (OURS + 1, 5), (OURS + 1, 4)])
+@pytest.mark.parametrize("commands", [0, 1])
+def test_a_member_notices_a_second_history_that_is_shorter_than_its_own(
+    commands: int, term: Term, commit: Index, compacted: bool
+) -> None:
+    keeper = StoredKeeper(history((COMMON, 2), (term, commands)), commit=commit)
+    with pytest.raises(Diverged, match="@0 has another history"):
+        fetch(member_with(FIRST, compacted=compacted), keeper)
+
+
+@pytest.mark.parametrize("prev", range(1, 8))
+def test_a_keeper_appends_no_second_history_to_its_snapshot(prev: Index) -> None:
+    keeper, log = StoredKeeper(FIRST), [configured(1, 1, ONE), *SECOND["a later election"]]
+    keeper.compact(snapshot_of(FIRST))
+    request = AppendEntries(LATER, prev, log[prev - 1].term, 0, tuple(log[prev:]))
+    Keeper().answer(keeper.storage, "b", Header("c"), request, 0.0)
+    assert not keeper.storage.entries
 
 
 @pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])
@@ -392,34 +438,34 @@ def test_a_member_takes_nothing_of_a_second_history_from_a_keeper(
         keeper.compact(snapshot_of(SECOND[name][: base - 1]))
     with pytest.raises(Diverged, match="@0 has another history"):
         fetch(member, keeper)
-    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, 3)
+    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, OURS)
 
 
 @pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])
-@pytest.mark.parametrize("sends", ["entries", "snapshot"])
+@pytest.mark.parametrize("sends", ["entries", "snapshot", "heartbeat"])
 @pytest.mark.parametrize("name", SECOND)
 def test_a_member_takes_nothing_of_a_second_history_from_a_leader(
     name: str, sends: str, compacted: bool
 ) -> None:
     member, log = member_with(FIRST, compacted=compacted), SECOND[name]
     encoded = prepare_snapshot(snapshot_of(log))
-    head = (5, encoded.index, encoded.term, len(encoded.payload), encoded.digest)
-    message = (
-        InstallSnapshot(*head, 0, encoded.payload)
-        if sends == "snapshot"
-        else AppendEntries(5, 1, 1, 0, tuple(log))
-    )
+    head = (LATER, encoded.index, encoded.term, len(encoded.payload), encoded.digest)
+    messages: dict[str, AppendEntries | InstallSnapshot] = {
+        "entries": AppendEntries(LATER, 1, 1, 0, tuple(log)),
+        "snapshot": InstallSnapshot(*head, 0, encoded.payload),
+        "heartbeat": AppendEntries(LATER, 7, log[5].term, 7, ()),
+    }
     with pytest.raises(Diverged, match="b has another history"):
-        member.receive("b", message)
-    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, 3)
+        member.receive("b", messages[sends])
+    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, OURS)
 
 
 @pytest.mark.parametrize("leaders", [1, MAX_TERM_STARTS - 1, MAX_TERM_STARTS, MAX_TERM_STARTS + 1])
 def test_a_member_takes_a_snapshot_of_its_own_history_however_long_it_was_away(
     leaders: int,
 ) -> None:
-    later = [(term, b"%d" % term, 0) for term in range(4, 4 + leaders)]
-    log = history((2, b"common", 2), (3, b"first", 4), *later)
+    later = [(random_term(election), 0) for election in range(4, 4 + leaders)]
+    log = history((COMMON, 2), (OURS, 4), *later)
     member, keeper = member_with(FIRST), StoredKeeper(log)
     keeper.compact(snapshot_of(log))
     fetch(member, keeper)

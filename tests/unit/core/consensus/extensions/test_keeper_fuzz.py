@@ -30,7 +30,7 @@ from wraft.core.wire.codec import decode_message, encode_message
 from wraft.core.wire.messages import Header
 
 CONFIG = Config(max_append_bytes=100, snapshot_chunk_bytes=30, trailing_entries=1)
-EXTREMES = (0, 1, 2**28, 2**32 - 1, 2**32, 2**62 - 1, MAX_COUNT - 1, MAX_COUNT)
+EXTREMES = (0, 1, 2**28, 2**51, 2**52 - 1, 2**52, 2**62 - 1, MAX_COUNT - 1, MAX_COUNT)
 
 
 def distorted(value: Any, rng: Random) -> Any:
@@ -74,7 +74,7 @@ def talk(seed: int, seen: Counter[type]) -> None:
     rng = Random(seed)
     configuration = rng.choice([ONE, ONE, THREE, TURNING_ON, TURNING_OFF])
     member = Member(rng.choice([(), (1, 1), (3,)]), configuration=configuration, config=CONFIG)
-    stored = StoredKeeper(history((2, b"x", 3), (4, b"y", 3)), configuration, commit=3)
+    stored = StoredKeeper(history((2, 3), (4, 3)), configuration, commit=3)
     if rng.random() < 0.5:
         stored.compact(Snapshot(3, 2, 1, configuration, b"state"), chunk_bytes=20)
     keeper, raft = Keeper(overhead=rng.choice([0, 0, 28])), member.raft

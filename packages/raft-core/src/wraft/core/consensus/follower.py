@@ -70,7 +70,7 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
     )
     if not is_valid or raft.leader not in (sender, None):
         return False
-    if message.prev_nonce or raft.configuration.keepers:
+    if message.term & keepers.ROUND_MASK:
         keepers.check_entries(raft, sender, message)
     if message.idle != raft.idleness.is_idle:
         idle_heartbeats.on_append_entries(raft, message)

@@ -35,7 +35,7 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
-    raft.append((Entry(leadership.term_start, raft.term, NOOP, keepers.new_nonce(raft)),))
+    raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))
     changes.update_progress(raft, leadership)
     idle_heartbeats.on_activity(raft, leadership)
     lagging.on_term_start(raft)

@@ -1,6 +1,6 @@
 """A member's log in memory, the snapshot that replaces its start, and both after a restart."""
 
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
 from collections.abc import Sequence
 from hashlib import sha256
 
@@ -76,16 +76,6 @@ class Log:
             position = bisect_right(entries, term, lo=position, key=_term)
         return found
 
-    def first_of_term(self, term: Term) -> Entry | None:
-        """Return the first entry of a term that is not compacted, or None."""
-        entries = self._entries
-        position = bisect_left(entries, term, key=_term)
-        return (
-            entries[position]
-            if position < len(entries) and entries[position].term == term
-            else None
-        )
-
     def entry(self, index: Index) -> Entry:
         """Return an entry.
 
@@ -160,8 +150,8 @@ class Snapshot(Struct, frozen=True, array_like=True):
     """The result of all entries up to ``index``, which has ``term``.
 
     ``data`` is the encoded state machine. ``configuration`` was in force at ``index``, and is from
-    entry ``configuration_index``. ``term_starts`` are the no-ops with nonces that it replaces
-    (``extensions.keepers``).
+    entry ``configuration_index``. ``term_starts`` has the first index of each of its newest random
+    terms, with the term (``extensions.keepers``).
     """
 
     index: Index
@@ -169,7 +159,7 @@ class Snapshot(Struct, frozen=True, array_like=True):
     configuration_index: Index
     configuration: Configuration
     data: bytes
-    term_starts: tuple[Entry, ...] = ()
+    term_starts: tuple[tuple[Index, Term], ...] = ()
 
 
 _encode = msgspec.msgpack.Encoder().encode

@@ -218,7 +218,6 @@ def _send_entries(
         leadership.read_round,
         raft.idleness.is_idle,
         raft.lagging.voters,
-        keepers.nonce_of(raft, prev_term) if raft.configuration.keepers else b"",
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

@@ -220,7 +220,7 @@ class RaftState:
         """Start a new term and vote for this member. Its vote counts once it is durable."""
         self.role = Role.CANDIDATE
         self.leader = None
-        self.term += 1
+        self.term = self.keepers.next_term(self)
         self.vote_for(self.node_id)
         self.candidacy = Candidacy({}, self.pending_writes.next_write)
 

@@ -60,8 +60,7 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     ``read_round`` numbers the latest round of heartbeats that the leader began for reads
     (``consensus.reads``). ``idle``: the next heartbeat comes later than usual
     (``extensions.idle_heartbeats``). ``lagging``: the voters that do not keep up
-    (``extensions.lagging``). ``prev_nonce``: that of the leader of ``prev_log_term``, if it is
-    known (``extensions.keepers``).
+    (``extensions.lagging``).
     """
 
     term: Term
@@ -72,7 +71,6 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     read_round: Count = 0
     idle: bool = False
     lagging: tuple[NodeId, ...] = ()
-    prev_nonce: bytes = b""
 
 
 class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
@@ -177,7 +175,7 @@ class FetchReply(Struct, frozen=True, array_like=True, tag=23):
     """A keeper's term and the end of its log, with the ``entries`` or the ``chunk`` requested.
 
     ``after_term`` is the term of the entry ``request.after``; None if the keeper lacks it, or has
-    compacted it. ``term_starts`` are the no-ops that begin that term and ``last_term``.
+    compacted it. ``commit_term`` is the term of the entry ``commit_index``.
     ``leader_silence``: milliseconds since the keeper has heard a leader; None if none is connected.
     """
 
@@ -187,7 +185,7 @@ class FetchReply(Struct, frozen=True, array_like=True, tag=23):
     commit_index: Index
     request: FetchLog
     after_term: Term | None
-    term_starts: tuple[Entry, ...] = ()
+    commit_term: Term | None = None
     entries: tuple[Entry, ...] = ()
     chunk: InstallSnapshot | None = None
     leader_silence: Count | None = None

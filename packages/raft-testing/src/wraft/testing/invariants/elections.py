@@ -1,6 +1,7 @@
 """The invariants of elections: one leader and one vote in a term, and transfers of leadership."""
 
 from wraft.core.consensus.effects import Output
+from wraft.core.consensus.extensions.keepers import RANDOM_BITS
 from wraft.core.types import NodeId, Role, Term
 from wraft.core.wire.messages import Message, RequestVote, TimeoutNow, VoteReply
 from wraft.testing.invariants.base import Durable, DurableStates, Invariant, Members, MemberView
@@ -119,9 +120,16 @@ class LeadershipTransfer(Invariant):
         elif (
             isinstance(message, RequestVote)
             and message.transfer
-            and (durable.node_id, message.term - 1) not in self._successors
+            and not any(
+                member == durable.node_id and _is_next(message.term, term)
+                for member, term in self._successors
+            )
         ):
             raise self.fail(
-                f"{durable.node_id} claims a leadership transfer by the leader of term "
-                f"{message.term - 1}, which did not ask it"
+                f"{durable.node_id} claims a leadership transfer by the leader before term "
+                f"{message.term}, which did not ask it"
             )
+
+
+def _is_next(term: Term, before: Term) -> bool:
+    return term == before + 1 or term >> RANDOM_BITS == (before >> RANDOM_BITS) + 1

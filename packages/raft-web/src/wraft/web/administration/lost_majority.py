@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from wraft.core import is_keeper
-from wraft.core.types import generation_of
+from wraft.core.types import GENERATION_BITS, generation_of
 from wraft.web import html as h
 from wraft.web.administration.membership import title_of
 from wraft.web.page.messages import Question
@@ -309,9 +309,9 @@ def _facts(status: Status, node_id: str) -> str:
 
 
 def term_text(term: int) -> str:
-    """A term as text. Its upper 32 bits count how often a new cluster was forced."""
+    """A term as text. Its upper bits count how often a new cluster was forced."""
     generation = generation_of(term)
-    return f"{term % 2**32} of generation {generation}" if generation else str(term)
+    return f"{term % 2**GENERATION_BITS} of generation {generation}" if generation else str(term)
 
 
 def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:

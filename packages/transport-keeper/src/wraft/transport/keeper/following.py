@@ -121,7 +121,6 @@ class _Follower:
         self._report = report
         self._token = token
         self._history = ("", 0)
-        self._nonces: dict[Term, bytes] = {}
         self._status = SourceStatus()
         self._has_data = self._is_replaced = False
 
@@ -255,13 +254,10 @@ class _Follower:
     # ------------------------------------------------------------------------------ other histories
 
     def _has_diverged(self, reply: FetchReply) -> bool:
-        """Compare committed terms and nonces, as members do (`extensions.keepers`)."""
+        """Compare committed terms, as members do (`extensions.keepers`)."""
         viewer = self._viewer
         term, _ = self._after_viewer(reply)
-        return (term not in (None, viewer.term) and viewer.index <= reply.commit_index) or any(
-            self._nonces.setdefault(start.term, start.data) != start.data
-            for start in reply.term_starts
-        )
+        return term not in (None, viewer.term) and viewer.index <= reply.commit_index
 
     def _agrees(self, copy: _Copy) -> bool:
         return copy.history == self._history and not copy.has_diverged
@@ -278,7 +274,6 @@ class _Follower:
 
     def _change_to(self, copy: _Copy) -> None:
         self._history, self._has_data, copy.has_diverged = copy.history, False, False
-        self._nonces = {start.term: start.data for start in copy.reply.term_starts}
         for keeper in self.keepers:
             keeper.incoming, keeper.is_caught_up = None, False
         self._viewer.reset()

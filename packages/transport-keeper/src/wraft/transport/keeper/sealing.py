@@ -2,8 +2,9 @@
 
 The associated data say where the bytes belong: in which cluster and generation, and at which index
 and term. So a keeper cannot invent or move them. Each entry also contains the term of the one
-before it. So a keeper cannot join entries of two leaders that never were in one log. It also
-contains its time, which a keeper neither sees nor stores apart.
+before it, and no two leaders have the same term (`wraft.core.consensus.extensions.keepers`). So a
+keeper cannot join entries that never were in one log. An entry also contains its time, which a
+keeper neither sees nor stores apart.
 
 A viewer has the key that encrypts. The signature keeps it from writing with the help of a keeper.
 `docs/reference/security.md` has the derivations of all keys.
@@ -123,7 +124,7 @@ async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> Kee
     hidden = (
         replace(entry, data=data, time=0) for entry, data in zip(entries, sealed, strict=True)
     )
-    return replace(request, entries=tuple(hidden), lagging=(), prev_nonce=b"")
+    return replace(request, entries=tuple(hidden), lagging=())
 
 
 async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperReply:
@@ -133,23 +134,22 @@ async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperRep
     """
     if not isinstance(reply, FetchReply):
         return reply
-    chunk, count = reply.chunk, len(reply.entries)
+    chunk, entries = reply.chunk, reply.entries
     if chunk is not None:
         [data] = await key.open([(chunk.data, _place_of_chunk(cluster, reply.term, chunk))])
         chunk = replace(chunk, data=data)
-    entries = (*reply.entries, *reply.term_starts)
     opened = await key.open(
         [(entry.data, _place_of_entry(cluster, reply.term, entry)) for entry in entries]
     )
-    before = (reply.after_term, *(entry.term for entry in reply.entries))
-    for term, data in zip(before, opened[:count], strict=False):
+    before = (reply.after_term, *(entry.term for entry in entries))
+    for term, data in zip(before, opened, strict=False):
         if _HEAD.unpack_from(data)[0] != term:
             raise Forged
     entries = tuple(
         replace(entry, data=data[_HEAD.size :], time=_HEAD.unpack_from(data)[1])
         for entry, data in zip(entries, opened, strict=True)
     )
-    return replace(reply, entries=entries[:count], term_starts=entries[count:], chunk=chunk)
+    return replace(reply, entries=entries, chunk=chunk)
 
 
 def _place_of_entry(cluster: str, term: Term, entry: Entry) -> bytes:

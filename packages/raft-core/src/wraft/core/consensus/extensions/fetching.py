@@ -165,18 +165,21 @@ def _lacks_committed(raft: RaftState, keeper: NodeId, reply: FetchReply) -> bool
     Such a log can still be ahead of this member's, with entries that no leader will commit (paper,
     figure 8).
 
-    :raises Diverged: the keeper has another committed entry there, or another nonce
+    :raises Diverged: the keeper has another committed entry there
     """
-    known = [(reply.request.after, reply.after_term), (reply.last_index, reply.last_term)]
-    for entry in (*reply.term_starts, *reply.entries):
-        keepers.compare_nonce(raft, keeper, entry)
-        known.append((entry.index, entry.term))
+    known = [
+        (reply.request.after, reply.after_term),
+        (reply.commit_index, reply.commit_term),
+        (reply.last_index, reply.last_term),
+        *((entry.index, entry.term) for entry in reply.entries),
+    ]
     conflicts = [
         index
         for index, term in known
         if term is not None and keepers.replaces_committed(raft, index, term)
     ]
-    if conflicts and min(conflicts) <= reply.commit_index:
+    # A leader of this term or a later one has all that this member has committed (paper, 5.4.3).
+    if conflicts and (min(conflicts) <= reply.commit_index or reply.last_term >= raft.term):
         raise keepers.diverged(keeper, min(conflicts))
     return bool(conflicts) or reply.last_index < raft.commit_index
 

@@ -3,10 +3,10 @@
 This module has what the handlers of the paper do differently for keepers. ``fetching`` has what a
 member does instead of an election timeout.
 
-A keeper that was rolled back lets members write a second history, perhaps with the same terms. So
-the no-op of each leader contains a random *nonce*. A member that meets another nonce for one of its
-terms, or another committed entry instead of its own, stops with ``Diverged``. A snapshot contains
-the newest nonces, so compaction hides nothing.
+A keeper that lies or was rolled back can vote twice, and so let members write two histories. Terms
+therefore have a random part. Two leaders then still have different terms, so an index and a term
+identify a whole log (paper, 5.3), and Raft's own checks keep the histories apart. A member that
+meets another committed entry instead of its own stops with ``Diverged``.
 """
 
 from collections.abc import Iterator
@@ -21,11 +21,15 @@ from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgr
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import Diverged
-from wraft.core.types import NOOP, Entry, Index, NodeId, Term, is_keeper
+from wraft.core.types import GENERATION_BITS, Index, NodeId, Term, is_keeper
 from wraft.core.wire.messages import AppendEntries, FetchLog
 
+RANDOM_BITS: Final = 28
+ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
+"""The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
+
 MAX_TERM_STARTS: Final = 256
-"""A snapshot has the nonces of this many leaders, the newest. They take about 4 KiB."""
+"""A snapshot lists this many terms, the newest, to be compared. They take about 4 KiB."""
 
 
 class Poll(Struct):
@@ -65,6 +69,19 @@ class Keepers(Struct):
     downloads: dict[NodeId, Download] = {}
     refused_at: tuple[Term, Index] = (0, 0)
     """The term and the commit index when one of them last refused this leader's entries."""
+    random_part: int | None = None
+    """Drawn once in each start, so a keeper cannot force elections until two terms are equal."""
+
+    def next_term(self, raft: RaftState) -> Term:
+        """Return the term of this member's next election.
+
+        Terms stay random after the keepers have left, because another history may still exist.
+        """
+        if not raft.configuration.keepers and not raft.term & ROUND_MASK:
+            return raft.term + 1
+        if self.random_part is None:
+            self.random_part = raft.rng.getrandbits(RANDOM_BITS)
+        return ((raft.term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.random_part
 
 
 def is_unnamed(raft: RaftState, peer: NodeId) -> bool:
@@ -112,45 +129,31 @@ def extra_timeout(raft: RaftState) -> float:
     return 0.0
 
 
-# --- nonces ---------------------------------------------------------------------------------------
+# --- other histories ------------------------------------------------------------------------------
 
 
-def new_nonce(raft: RaftState) -> bytes:
-    """Return the data of a new leader's no-op."""
-    return raft.rng.randbytes(8) if raft.configuration.keepers else b""
-
-
-def nonce_of(raft: RaftState, term: Term) -> bytes:
-    """Return the nonce of the leader of a term, or b"" if it is unknown."""
-    first = raft.log.first_of_term(term)
-    if first is not None and first.kind == NOOP and first.data:
-        return first.data
-    for entry in reversed(() if raft.snapshot is None else raft.snapshot.term_starts):
-        if entry.term <= term:
-            return entry.data if entry.term == term else b""
-    return b""
-
-
-def term_starts(raft: RaftState, last: Index) -> tuple[Entry, ...]:
-    """Return the newest no-ops with nonces up to ``last``, which is not before the snapshot."""
-    snapshot = raft.snapshot
+def term_starts(raft: RaftState, last: Index) -> tuple[tuple[Index, Term], ...]:
+    """Return where the newest random terms begin, up to ``last``, which is not compacted."""
+    log, snapshot = raft.log, raft.snapshot
     compacted, after = ((), 0) if snapshot is None else (snapshot.term_starts, snapshot.index)
-    firsts = (raft.log.entry(index) for index, _ in raft.log.terms() if after < index <= last)
-    starts = (*compacted, *(entry for entry in firsts if entry.kind == NOOP and entry.data))
-    return starts[-MAX_TERM_STARTS:]
+    later = (
+        (index, term)
+        for index, term in log.terms()
+        if after < index <= last and term & ROUND_MASK and term != log.term_at(index - 1)
+    )
+    return (*compacted, *later)[-MAX_TERM_STARTS:]
 
 
 def check_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> None:
-    """Compare a leader's message with this member's log.
+    """Compare a leader's message with what this member has committed.
 
     :raises Diverged: the leader has another history
     """
     prev = message.prev_log_index
-    if message.prev_nonce:
-        compare_nonce(raft, sender, Entry(prev, message.prev_log_term, NOOP, message.prev_nonce))
-    if prev < raft.log.last_index and raft.configuration.keepers:
+    if replaces_committed(raft, prev, message.prev_log_term):
+        raise diverged(sender, prev)
+    if prev < raft.commit_index:
         for entry in message.entries:
-            compare_nonce(raft, sender, entry)
             if replaces_committed(raft, entry.index, entry.term):
                 raise diverged(sender, entry.index)
 
@@ -161,7 +164,7 @@ def check_snapshot(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
     :raises Diverged: the snapshot is of another history
     """
     commit_index = raft.commit_index
-    theirs = tuple(entry for entry in snapshot.term_starts if entry.index <= commit_index)
+    theirs = tuple(start for start in snapshot.term_starts if start[0] <= commit_index)
     reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
     if reaches_back and theirs[-1:] != term_starts(raft, commit_index)[-1:]:
         raise diverged(sender, commit_index)
@@ -178,17 +181,10 @@ def has_leaders_entry(raft: RaftState, index: Index) -> bool:
 
 def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
     """Whether this member has committed an entry of another term there."""
-    return index <= raft.commit_index and raft.log.term_at(index) not in (None, term)
-
-
-def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
-    """Stop if this no-op is of another leader than this member has for that term.
-
-    :raises Diverged: it is, so a keeper was rolled back
-    """
-    is_nonce = entry.kind == NOOP and entry.data
-    if is_nonce and nonce_of(raft, entry.term) not in (b"", entry.data):
-        raise diverged(sender, entry.index)
+    own = raft.log.term_at(index)
+    if index < raft.log.base_index and raft.snapshot is not None and term & ROUND_MASK:
+        own = max((one for start, one in raft.snapshot.term_starts if start <= index), default=None)
+    return index <= raft.commit_index and own not in (None, term)
 
 
 def diverged(peer: NodeId, index: Index) -> Diverged:

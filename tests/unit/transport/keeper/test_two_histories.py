@@ -1,0 +1,93 @@
+"""A keeper that has let members write two histories cannot join them."""
+
+import shutil
+from collections.abc import Callable
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.transport.keeper.keepers import Room, Tamper
+from tests.unit.transport.keeper.test_following import watch
+from tests.waiting import eventually
+from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core.wire.messages import FetchReply
+from wraft.transport.keeper import frames
+
+pytestmark = pytest.mark.real_clock
+
+
+def changing_replies(change: Callable[[FetchReply], FetchReply]) -> Tamper:
+    def tamper(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Raft):
+            reply, header = decode_message(frame.payload), decode_header(frame.payload)
+            if isinstance(reply, FetchReply):
+                frame = replace(frame, payload=encode_message(change(reply), encode_header(header)))
+        return [frame]
+
+    return tamper
+
+
+async def write_two_histories(room: Room, *, compacts: bool) -> FetchReply:
+    """Leave the keeper with the second history, and return the first as it was sealed."""
+    room.config = replace(room.config, max_append_bytes=10_000, snapshot_chunk_bytes=10_000)
+    await room.begin()
+    await room.add("bob", "common")
+    [keeper] = room.keepers
+    await keeper.stop()
+    backup = shutil.copytree(keeper.folder, keeper.folder.with_name("backup"))
+    await keeper.start()
+    replies: list[FetchReply] = []
+
+    def record(reply: FetchReply) -> FetchReply:
+        replies.append(reply)
+        return reply
+
+    async with room.visit("ann") as ann:
+        await ann.node.propose("ann")
+        if compacts:
+            ann.node.admin.take_snapshot()
+        keeper.tamper = changing_replies(record)
+        while not replies or (compacts and replies[0].chunk is None):
+            replies.clear()
+            async with watch(room) as watcher:
+                await watcher.sees("common", "ann")
+    await keeper.stop()
+    keeper.folder = backup
+    await keeper.start()
+    async with room.visit("bob") as bob:
+        for item in "bob 1", "bob 2", "bob 3":
+            await bob.node.propose(item)
+    return replies[0]
+
+
+@pytest.mark.parametrize("joins", ["in one reply", "in two replies", "after a snapshot"])
+async def test_a_keeper_cannot_join_two_histories(room: Room, joins: str) -> None:
+    first = await write_two_histories(room, compacts=joins == "after a snapshot")
+
+    def splice(second: FetchReply) -> FetchReply:
+        if second.request.after >= first.last_index:
+            is_seam = second.request.after == first.last_index
+            return replace(second, after_term=first.last_term) if is_seam else second
+        if not second.entries:
+            return second
+        rest = second.entries[first.last_index :] if joins == "in one reply" else ()
+        term = max(first.term, second.term)
+        last_term = max(first.last_term, second.last_term)
+        return replace(
+            second,
+            term=term,
+            last_term=last_term,
+            entries=(*first.entries, *rest),
+            chunk=first.chunk,
+        )
+
+    room.keepers[0].tamper = changing_replies(splice)
+    expected = [] if joins == "in one reply" else ["common", "ann"]
+    async with watch(room) as watcher:
+        shown = watcher.viewer.state
+        await eventually(lambda: "forged" in watcher.status.problem or len(shown.items) > 2)
+        assert shown.items == expected
+    async with room.visit("cy") as cy:
+        await eventually(lambda: "forged" in cy.problem or len(cy.items) > 2)
+        await eventually(lambda: len(cy.items) >= len(expected))
+        assert cy.items == expected
