@@ -4,6 +4,7 @@
 #   docker compose up --build --detach
 #
 # A web server with TLS passes /v1 and /keeper/v1 on to port 8765: see ../nginx and ../caddy.
+# Replace example.org: the keeper admits only members that use a name given with --keep-host.
 
 name: wraft
 
@@ -24,6 +25,7 @@ services:
     command: >-
       wraft introducer --host 0.0.0.0 --port 8765 --trusted-proxy 10.0.0.0/8
       --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16 --keep /data
+      --keep-host a.example.org --keep-host b.example.org --keep-host c.example.org
     volumes: ["keeper:/data"]
     ports: ["127.0.0.1:8765:8765"]
     healthcheck:

@@ -35,8 +35,10 @@ def served(
     """The site under three host names, whose port is that of the web server."""
     folder = tmp_path_factory.mktemp(request.param)
     introducer = IntroducerProcess()
-    introducer.start("--keep", str(folder / "copies"))
-    port = next(port for port in free_ports(20) if port + 1 != introducer.port)
+    (introducer.port,) = free_ports(1)
+    port = next(port for port in free_ports(20) if introducer.port not in (port, port + 1))
+    names = (f"--keep-host={host}:{port}" for host in HOSTS)
+    introducer.start("--keep", str(folder / "copies"), *names)
     setup = Setup(site_folder, self_signed(folder, *HOSTS), port, introducer.port)
     try:
         with run_web_server(request.param, folder, setup):

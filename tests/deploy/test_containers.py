@@ -29,6 +29,7 @@ def test_the_services_run_commands_that_exist() -> None:
     assert (program, name, parse(arguments).port) == ("wraft", "introducer", 8765)
     keeping = parse(arguments).settings.keeping
     assert keeping is not None
+    assert keeping.hosts, "it would not start"
     assert services["introducer"]["volumes"] == [f"keeper:{keeping.location}"]
     program, name, *arguments = shlex.split(services["member"]["command"])
     assert (program, name) == ("wraft", "run")

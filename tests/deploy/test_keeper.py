@@ -48,11 +48,12 @@ async def test_rooms_go_on_at_the_other_process_when_one_is_killed(
     location, certificate = postgresql.new_database(), self_signed(tmp_path, NAME)
     context = ssl.create_default_context(cafile=str(certificate.certificate))
     for process in processes:
-        process.start("--keep", location)
+        (process.port,) = free_ports(1)
     ports = [process.port for process in processes]
-    nginx = Nginx(
-        tmp_path, certificate, next(one for one in free_ports(20) if one + 1 not in ports)
-    )
+    port = next(one for one in free_ports(20) if not {one, one + 1} & {*ports})
+    for process in processes:
+        process.start("--keep", location, "--keep-host", f"{NAME}:{port}")
+    nginx = Nginx(tmp_path, certificate, port)
     try:
         nginx.start(ports)
         await asyncio.gather(*(write(room, b"before") for room in ROOMS))

@@ -387,7 +387,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a Hello for another keeper opens a room",
         "test_a_stranger_gets_only_a_refusal",
         "keeper/server.py",
-        "if hello.host not in connection.hosts:",
+        "if not self._is_own_host(hello.host):",
         "if not hello.host:",
     ),
     # Links of pages

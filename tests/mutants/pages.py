@@ -334,8 +334,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_a_mark_replaces_the_copy_and_nobody_starts_another_one",
         "keeper/copies.py",
         'self._execute("DELETE FROM keeper_chunks WHERE number = ?", (self.number,))\n'
-        "        self._transaction.free_space(self.size)",
-        "self._transaction.free_space(self.size)",
+        "        self._set_allowance(0)",
+        "self._set_allowance(0)",
     ),
     Mutant(
         "a member can delete the mark of a replaced link",

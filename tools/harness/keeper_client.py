@@ -4,7 +4,6 @@ import asyncio
 from collections import deque
 from collections.abc import Sequence
 from typing import Any, Final, Self, TypeVar
-from urllib.parse import urlsplit
 
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.asyncio.client import ClientConnection, connect
@@ -84,7 +83,7 @@ class KeeperClient:
 
     def hello(self, token: str = "", host: str | None = None) -> frames.Hello:
         """Return a valid first frame."""
-        host = host or urlsplit(self.url).hostname or ""
+        host = host or frames.host_of(self.url)
         signature = self.key.sign(frames.signed_bytes(self.nonce, self.member, host))
         public_key = self.key.public_key().public_bytes_raw()
         return frames.Hello(public_key, signature, self.member, token, host)

@@ -50,14 +50,16 @@ def random_request(rng: Random, model: MemoryKeeperStorage) -> KeeperRequest:
 
 
 def size_of(model: MemoryKeeperStorage) -> int:
-    chunks = [chunk for snapshot in model.chunks.values() for chunk in snapshot.values()]
+    chunks = (
+        2 * len(name) + len(data) for name, one in model.chunks.items() for data in one.values()
+    )
     return sum(
-        ROW_BYTES + len(data) for data in [*chunks, *(e.data for e in model.entries.values())]
+        ROW_BYTES + size for size in [*chunks, *(len(e.data) for e in model.entries.values())]
     )
 
 
 def check_same(copy: StoredCopy, model: MemoryKeeperStorage) -> None:
-    assert (copy.state, copy.size) == (model.state, size_of(model))
+    assert (copy.state, copy.used_bytes + copy.incoming_bytes) == (model.state, size_of(model))
     first = model.state.base_index + 1
     assert [*copy.entries_from(first)] == [*model.entries_from(first)]
     for name, chunks in model.chunks.items():
@@ -65,7 +67,7 @@ def check_same(copy: StoredCopy, model: MemoryKeeperStorage) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("copy_bytes", [10**9, 500])
+@pytest.mark.parametrize("copy_bytes", [10**9, 1000])
 def test_the_same_requests_get_the_same_replies(
     location: str, copy_bytes: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -98,9 +100,10 @@ def test_the_same_requests_get_the_same_replies(
 
         assert seen["snapshots"] > 10
         assert seen["truncations"] > 0
-        assert (seen["refused"] > 10) == (copy_bytes == 500)
+        assert (seen["refused"] > 10) == (copy_bytes == 1000)
         transaction = Transaction(database, limits, ROOMS, today=1)
-        assert transaction.totals() == (2, sum(size_of(m) + COPY_BYTES for m in models.values()))
+        rows = database.execute("SELECT allowance FROM keeper_copies")
+        assert transaction.totals() == (2, sum(COPY_BYTES + 2 * one for (one,) in rows))
         for room in ROOMS:
             transaction.delete(room)
         assert transaction.commit(0) == (0, 0)

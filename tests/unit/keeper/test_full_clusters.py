@@ -9,8 +9,11 @@ import pytest
 
 from tests.unit.keeper.running import keeper
 from tests.waiting import eventually
+from tools.harness.keeper_client import KeeperClient
 from wraft.core import Config, Node
 from wraft.core.memory import MemoryStorage
+from wraft.core.types import CONFIGURATION
+from wraft.keeper.copies import COPY_BYTES, OWN_RESERVE
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
@@ -92,6 +95,26 @@ async def test_a_command_that_is_too_large_waits_without_a_flood(tmp_path: Path)
         assert server.metrics.keeper["copies"] == 0
 
 
+async def test_a_stranger_cannot_use_up_the_reserve_of_another_cluster(tmp_path: Path) -> None:
+    async with keeper(tmp_path, "--keep-total-bytes", "500000") as server:
+        async with member(server.port, "a", MemoryStorage(), is_first=True) as (ann, _):
+            await ann.propose("milk")
+        for power in range(21, -1, -1):
+            async with KeeperClient(server.port, room=1) as eve:
+                await eve.enter()
+                await eve.read()
+                with pytest.raises(AssertionError, match="is full"):  # noqa: PT012
+                    while True:
+                        await eve.append(bytes(2**power), kind=CONFIGURATION)
+        async with (
+            asyncio.timeout(60),
+            member(server.port, "b", MemoryStorage()) as (bob, transport),
+        ):
+            await bob.read(lambda _: None)
+            await transport.stop_keeping(bob.admin, timeout=60)
+            assert await bob.propose("+!") == len("milk!")
+
+
 async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(tmp_path: Path) -> None:
     storage = MemoryStorage()
     async with (
@@ -108,4 +131,4 @@ async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(tmp_path
         async with member(server.port, "b", storage) as (bob, _):  # as after a reload
             await bob.read(lambda _: None)
             assert await bob.propose("+er") == len("shorter")
-        assert server.metrics.keeper["stored_bytes"] < 20_000
+        assert server.metrics.keeper["stored_bytes"] < COPY_BYTES + 2 * (OWN_RESERVE + 20_000)

@@ -49,18 +49,21 @@ async def upload(client: KeeperClient, size: int) -> int:
 
 @pytest.mark.parametrize(
     "option, reason, sentence",
-    [("copy", "quota", "limit of 10,000 bytes"), ("total", "full", "is full")],
+    [
+        ("copy-bytes=10000", "quota", "limit of 10,000 bytes"),
+        ("total-bytes=90000", "full", "is full"),
+    ],
 )
 async def test_without_space_members_still_read_elect_and_shrink(
     option: str, reason: str, sentence: str, location: str
 ) -> None:
     async with (
-        keeper(location, f"--keep-{option}-bytes", "10000") as server,
+        keeper(location, f"--keep-{option}") as server,
         KeeperClient(server.port) as ann,
     ):
         await ann.enter()
         await ann.append(bytes(9000))
-        refusal = await refusal_of(ann, bytes(1000))
+        refusal = await refusal_of(ann, bytes(1500))
         assert refusal.reason == reason
         assert sentence in refusal.sentence
         assert await ann.read() == [bytes(9000)]
@@ -68,9 +71,9 @@ async def test_without_space_members_still_read_elect_and_shrink(
         ann.term = 2
         await ann.post(RequestVote(2, 1, 1, pre=False))
         assert (await ann.reply(VoteReply)).granted
-        await ann.append(bytes(1000), kind=NOOP)
+        await ann.append(bytes(100), kind=NOOP)
         await ann.append(bytes(1000), kind=CONFIGURATION)
-        assert await upload(ann, 2000) < 2200
+        assert await upload(ann, 2000) < 2300
         await ann.append(bytes(1000))
 
 
@@ -80,22 +83,24 @@ async def test_the_reserve_has_an_end(tmp_path: Path) -> None:
         KeeperClient(server.port) as ann,
     ):
         await ann.enter()
-        await ann.append(bytes(1_000_000), kind=NOOP)
-        await ann.post(ann.next_entries([bytes(100_000)], NOOP))
+        await ann.append(bytes(1_000_000), kind=CONFIGURATION)
+        await ann.post(ann.next_entries([bytes(100_000)], CONFIGURATION))
         assert (await ann.expect(Refused)).reason == "quota"
 
 
-@pytest.mark.parametrize("option", ["--keep-copy-bytes", "--keep-total-bytes"])
+@pytest.mark.parametrize(
+    "option, size", [("--keep-copy-bytes=10000", 100_000), ("--keep-total-bytes=70000", 3000)]
+)
 async def test_commands_of_earlier_leaders_leave_space_for_the_next_one(
-    tmp_path: Path, option: str
+    tmp_path: Path, option: str, size: int
 ) -> None:
-    async with keeper(tmp_path, option, "10000") as server, KeeperClient(server.port) as ann:
+    async with keeper(tmp_path, option) as server, KeeperClient(server.port) as ann:
         await ann.enter()
-        await ann.append(bytes(500_000), kind=NOOP)
-        await ann.post(replace(ann.next_entries([bytes(100_000)]), term=2))
+        await ann.append(bytes(5 * size), kind=CONFIGURATION)
+        await ann.post(replace(ann.next_entries([bytes(size)]), term=2))
         await ann.expect(Refused)
         ann.term = 2
-        await ann.append(bytes(100_000), kind=CONFIGURATION)
+        await ann.append(bytes(size), kind=CONFIGURATION)
 
 
 async def test_a_removal_deletes_a_copy_unless_it_is_late_or_by_a_forcing(tmp_path: Path) -> None:
@@ -120,11 +125,11 @@ async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_
     ):
         await ann.enter()
         await ann.append(bytes(5000))
-        assert await upload(ann, 11_000) == 5064
+        assert await upload(ann, 11_000) == 5128
         assert await ann.read() == [bytes(5000)]
         await ann.post(InstallSnapshot(1, 9, 1, 11_000, b"of entries that it lacks", 0, bytes(99)))
         assert (await ann.expect(Refused)).reason == "quota"
-        assert await upload(ann, 100) < 300
+        assert await upload(ann, 100) < 400
 
 
 async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_no_command(

@@ -18,8 +18,16 @@ from tests.unit.keeper.running import close_code, keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient
 from wraft.core.types import MAX_COUNT, NOOP, Entry
-from wraft.core.wire.messages import AppendEntries, FetchLog, InstallSnapshot, Message, RequestVote
-from wraft.introducer.websocket_server import Server
+from wraft.core.wire.codec import encode_header, encode_message
+from wraft.core.wire.messages import (
+    AppendEntries,
+    FetchLog,
+    Header,
+    InstallSnapshot,
+    Message,
+    RequestVote,
+)
+from wraft.introducer.websocket_server import KeeperError, Server, serve
 from wraft.transport.keeper.frames import (
     MAX_FRAME_BYTES,
     Copy,
@@ -57,6 +65,7 @@ FIRST_FRAMES: dict[str, Callable[[KeeperClient, KeeperClient], bytes | str]] = {
     "a replay": lambda _, ann: encode_frame(ann.hello()),
     "no point of the curve": lambda *_: encode_frame(Hello(b"\xff" * 32, bytes(64), "eve")),
     "signed for another keeper": lambda eve, _: encode_frame(eve.hello(host="other.example")),
+    "signed for another port": lambda eve, _: encode_frame(eve.hello(host="127.0.0.1:1")),
     "the id of a keeper": lambda eve, _: encode_frame(replace(eve.hello(), member="@0")),
     "no Hello": lambda _, ann: encode_frame(Delete(ann.keeper_id)),
     "text": lambda *_: "hello",
@@ -92,12 +101,28 @@ async def test_the_id_of_a_copy_is_of_no_use_in_another_room(
 
 async def test_a_keeper_with_a_name_does_not_believe_the_request(tmp_path: Path) -> None:
     """A dishonest keeper could pass the challenge on to its own member, and choose `Host`."""
-    async with keeper(tmp_path, "--keep-host", "Example.org:443") as server:
+    async with keeper(tmp_path, "--keep-host", "Example.org") as server:
         async with KeeperClient(server.port) as eve:
             await eve.send(eve.hello())
             assert "--keep-host" in (await last_refusal(eve)).sentence
         async with KeeperClient(server.port) as ann:
-            await ann.ask(ann.hello(host="example.org"))
+            await ann.ask(ann.hello(host="example.org:443"))
+
+
+async def test_a_keeper_without_a_name_does_not_believe_the_request(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server:
+        eve = KeeperClient(server.port, host="127.0.0.1")
+        eve.url = eve.url.replace("127.0.0.1", "other.example")
+        async with eve:
+            await eve.send(eve.hello())
+            assert "--keep-host" in (await last_refusal(eve)).sentence
+        async with KeeperClient(server.port) as ann:
+            await ann.ask(ann.hello(host=f"wraft0.localhost:{server.port}"))
+
+
+async def test_a_keeper_for_other_machines_does_not_start_without_a_name(tmp_path: Path) -> None:
+    with pytest.raises(KeeperError, match="Add --keep-host"):
+        await serve(None, keep=str(tmp_path)).__aenter__()
 
 
 async def test_a_keeper_with_tokens_admits_only_visitors_of_the_site(
@@ -192,8 +217,23 @@ async def test_extreme_numbers_cause_no_error(
         HEADER + msgspec.msgpack.encode(FetchLog(2**64 - 1)),
         HEADER + msgspec.msgpack.encode(FetchLog(-1)),
         HEADER + msgspec.msgpack.encode(InstallSnapshot(1, 1, 1, 1, bytes(9999), 0, bytes(29))),
+        HEADER
+        + msgspec.msgpack.encode(AppendEntries(1, 0, 0, 0, (Entry(1, 1, NOOP, bytes(999)),))),
+        HEADER
+        + msgspec.msgpack.encode(AppendEntries(1, 0, 0, 0, (Entry(1, 1, NOOP, b""),) * 5000)),
+        encode_message(FetchLog(0), encode_header(Header("c" * 128, 0, "s" * 110))),
     ],
-    ids=["empty", "newer", "deep", "too large", "negative", "long name"],
+    ids=[
+        "empty",
+        "newer",
+        "deep",
+        "too large",
+        "negative",
+        "long name",
+        "no-op",
+        "many entries",
+        "long id",
+    ],
 )
 async def test_a_damaged_request_ends_only_its_connection(
     payload: bytes, tmp_path: Path, caplog: pytest.LogCaptureFixture

@@ -36,7 +36,11 @@ class TappedKeeper:
         self.tamper: Tamper = lambda frame: [frame]
         """Returns what is sent in place of a frame."""
         self.links: list[_Link] = []
-        self._options = {"limits": LIMITS, **options}
+        self._options = {
+            "limits": LIMITS,
+            "is_own_host": lambda host: host == frames.host_of(self.url),
+            **options,
+        }
         (self._port,) = free_ports(1)
         """No other program gets it between `stop` and `start`."""
         self._stack = AsyncExitStack()
@@ -56,7 +60,7 @@ class TappedKeeper:
     async def _serve(self, websocket: ServerConnection) -> None:
         link = _Link(self)
         self.links.append(link)
-        connection = self.server.connect(link, None, "127.0.0.1")
+        connection = self.server.connect(link, None)
         writer = asyncio.create_task(link.write(websocket))
         try:
             with suppress(ConnectionClosed):

@@ -54,6 +54,7 @@ GROUPS: Final = {
         "introducer": Command(
             "introducer.cli:main", "run the server through which members find each other"
         ),
+        "keeper": Command("keeper.cli:main", "list or delete the copies that a keeper stores"),
     },
 }
 """All subcommands, under the headings of `--help`."""

@@ -21,7 +21,7 @@ from wraft.introducer.handshake import (
     HEALTH_PATH,
     KEEPER_PATH,
     check_secret,
-    host_name,
+    parse_keeper_host,
     parse_origin,
 )
 from wraft.introducer.ice_servers import IceServers
@@ -275,10 +275,10 @@ def _add_keeper(group: argparse._ArgumentGroup) -> None:
     group.add_argument(
         "--keep-host",
         action="append",
-        type=host_name,
-        metavar="NAME",
-        help="the name under which members reach the keeper, like example.org; can be repeated"
-        " (the header Host of each request)",
+        type=_keeper_host,
+        metavar="NAME[:PORT]",
+        help="the name under which members reach the keeper, like example.org for port 443; can"
+        " be repeated (localhost, with the value of --port)",
     )
     for name, meaning in _KEEPER_LIMITS.items():
         group.add_argument(
@@ -374,6 +374,13 @@ def _host(text: str) -> str:
 def _network(text: str) -> str:
     try:
         return str(parse_network(text))
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+def _keeper_host(text: str) -> str:
+    try:
+        return parse_keeper_host(text)
     except ValueError as error:
         raise argparse.ArgumentTypeError(str(error)) from None
 

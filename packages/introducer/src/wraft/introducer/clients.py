@@ -234,7 +234,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             return
         while self._is_writable and (frame := connection.take()) is not None:
             # Unlike `send`, this does not wait. The queue of `connection` is the backpressure.
-            broadcast((self,), frame, text=self._visitor.keeper_host is None)
+            broadcast((self,), frame, text=not self._visitor.wants_keeper)
             if self._tcp.is_closing():
                 return
         if (closing := connection.closing) is not None:
@@ -303,7 +303,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
     def _open(self) -> ClientSocket:
         clients, visitor, keeper = self._clients, self._visitor, self._clients.keeper
         service = None
-        if keeper is not None and visitor.keeper_host is not None:
+        if keeper is not None and visitor.wants_keeper:
             service = _keeper_service(keeper, clients.limits)
         connection, ready = clients.introducer.on_opened(
             _now(), visitor.address, visitor.refusal, service
@@ -326,7 +326,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
                 lambda: clients.flush(clients.introducer.on_join_timeout(connection)),
             )
         clients.flush(ready)
-        if keeper is not None and visitor.keeper_host is not None and connection.closing is None:
+        if keeper is not None and visitor.wants_keeper and connection.closing is None:
             self._link = _KeeperLink(clients, self, connection, keeper, visitor)
         return connection
 
@@ -424,7 +424,7 @@ class _KeeperLink:
         self._keeper = keeper
         self._holds = 0
         self._is_paying = False
-        self._member = keeper.connect(self, visitor.address, visitor.keeper_host or "")
+        self._member = keeper.connect(self, visitor.address)
 
     def receive(self, message: str | bytes) -> None:
         """Pass a message of the client to the keeper."""

@@ -39,9 +39,15 @@ def parse_origin(text: str) -> str:
     return origin.removesuffix(_DEFAULT_PORTS.get(origin.partition("://")[0], ""))
 
 
-def host_name(host: str = "") -> str:
-    """Return the name in a `Host` header: in lower case, without a port or brackets."""
-    return re.sub(r":[0-9]*$", "", host.lower()).strip("[]")
+def parse_keeper_host(text: str) -> str:
+    """Convert NAME or NAME:PORT to the form that members sign. The default port is 443.
+
+    :raises ValueError: it is neither, for example because it is a URL.
+    """
+    match = re.fullmatch(r"([\w.-]+|\[[0-9a-f:.]+\])(?::([0-9]+))?", text.lower())
+    if match is None:
+        raise ValueError(f"{text!r} is not a name like example.org or example.org:8443")
+    return f"{match[1].strip('[]')}:{match[2] or 443}"
 
 
 def page(
@@ -70,8 +76,7 @@ class Visitor(Struct, frozen=True):
     refusal: RefusalError | None = None
     """Why it may not use the introducer. It gets a `refused` frame, because a page cannot read the
     response to a failed handshake."""
-    keeper_host: str | None = None
-    """The name under which the client asks for the keeper; None if it comes for signals."""
+    wants_keeper: bool = False
 
 
 class Handshake:
@@ -143,7 +148,7 @@ class Handshake:
                 " with --origin.\n",
             )
         if path == KEEPER_PATH:  # its token comes in the first frame
-            return Visitor(address, None, host_name(*request.headers.get_all("Host")[:1]))
+            return Visitor(address, wants_keeper=True)
         problem = self.check_token(token_of(request.path))
         return Visitor(address, None if problem is None else RefusalError(Code.BAD_TOKEN, problem))
 

@@ -6,7 +6,7 @@ import http
 import json
 import socket
 import time
-from collections.abc import AsyncIterator, Iterable, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Final, Self
 
@@ -25,6 +25,7 @@ from wraft.introducer.handshake import (
     Handshake,
     check_secret,
     page,
+    parse_keeper_host,
     parse_origin,
 )
 from wraft.introducer.ice_servers import IceServer, IceServers
@@ -39,6 +40,7 @@ if TYPE_CHECKING:
 _SEND_BUFFER_BYTES: Final = 32_768
 """Enough for 160 KB a second to the other side of the world. By default Linux keeps up to 4 MB for
 each connection. Then a few hundred hostile clients take the memory that it has for all."""
+_LOOPBACK: Final = ("127.0.0.1", "::1", "localhost")
 
 
 class Keeping(Struct, frozen=True, kw_only=True):
@@ -47,6 +49,7 @@ class Keeping(Struct, frozen=True, kw_only=True):
     location: str
     """A folder for SQLite, or an address like `postgresql://...`."""
     hosts: tuple[str, ...] = ()
+    """See `parse_keeper_host`. Without any, it serves only members on this machine."""
     copy_bytes: int = 16_000_000
     total_bytes: int = 10_000_000_000
     address_copies: int = 200
@@ -81,7 +84,7 @@ class KeeperError(Exception):
 
 
 def make_keeper(
-    settings: Settings, handshake: Handshake
+    settings: Settings, handshake: Handshake, is_own_host: Callable[[str], bool]
 ) -> "contextlib.AbstractAsyncContextManager[KeeperServer] | None":
     """Return what runs the keeper, if the settings have one. It raises `KeeperError`."""
     keeping = settings.keeping
@@ -108,7 +111,7 @@ def make_keeper(
         )
         try:
             async with package.KeeperServer(
-                keeping.location, limits, hosts=keeping.hosts, check_token=handshake.check_token
+                keeping.location, limits, is_own_host=is_own_host, check_token=handshake.check_token
             ) as keeper:
                 yield keeper
         except package.DatabaseError as error:
@@ -167,8 +170,14 @@ class Server:
 
     async def __aenter__(self) -> Self:
         settings = self._settings
+        if settings.keeping and not settings.keeping.hosts and self._address[0] not in _LOOPBACK:
+            raise KeeperError(
+                "a keeper that other machines can reach must know its name, or another keeper could"
+                " enter its members' rooms. Add --keep-host NAME for wss://NAME/keeper/v1, or"
+                " --keep-host NAME:PORT for another port than 443"
+            )
         async with contextlib.AsyncExitStack() as exits:
-            if keeper := make_keeper(settings, self._handshake):
+            if keeper := make_keeper(settings, self._handshake, self._is_keeper_host):
                 self._keeper = await exits.enter_async_context(keeper)
             if settings.metrics_address is not None:
                 await exits.enter_async_context(await self._serve_pages(*settings.metrics_address))
@@ -196,6 +205,14 @@ class Server:
         if self._renewal is not None:
             self._renewal.cancel()
         await self._exits.aclose()
+
+    def _is_keeper_host(self, host: str) -> bool:
+        if self._settings.keeping and self._settings.keeping.hosts:
+            return host in self._settings.keeping.hosts
+        name, _, port = host.rpartition(":")
+        is_local = name in _LOOPBACK or name.endswith(".localhost")
+        sockets = self._listener.sockets if self._listener else ()
+        return is_local and any(port == str(one.getsockname()[1]) for one in sockets)
 
     def _bound_address(self) -> tuple[str, int]:
         if self._listener is None or not self._listener.sockets:
@@ -250,6 +267,7 @@ def serve(
     metrics_address: tuple[str, int] | None = None,
     log_clients: bool = False,
     keep: str = "",
+    keep_hosts: Sequence[str] = (),
 ) -> Server:
     """Run an introducer: `async with introducer.serve() as server: ...`.
 
@@ -266,9 +284,10 @@ def serve(
     :param metrics_address: the host and port at which `/metrics` is served; None for those above
     :param log_clients: whether the log has the addresses, members and rooms of clients
     :param keep: serve a keeper, with its database in this folder; see `wraft introducer --keep`
+    :param keep_hosts: the names under which members reach it; see `--keep-host`
     :raises TypeError: an argument has the wrong type.
-    :raises ValueError: the port is out of range, an origin or a proxy is malformed, or the secret
-        is short.
+    :raises ValueError: the port is out of range, an origin, a proxy or a name is malformed, or
+        the secret is short.
     :raises OSError: it cannot listen on this address. Raised at the beginning of the block.
     :raises KeeperError: the keeper cannot start. Likewise.
     """
@@ -276,6 +295,7 @@ def serve(
         ("host", host, str | None, "a string or None"),
         ("port", port, int, "a whole number"),
         ("keep", keep, str, "the name of a folder"),
+        ("keep_hosts", keep_hosts, list | tuple, "a list"),
         ("limits", limits, Limits | None, "a Limits"),
         ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
         ("trusted_proxies", trusted_proxies, list | tuple, "a list"),
@@ -287,6 +307,7 @@ def serve(
     if not 0 <= port <= 65_535:
         raise ValueError(f"port is {port!r}, but must be from 0 to 65535")
     check_secret(token_secret)
+    hosts = tuple(map(parse_keeper_host, keep_hosts))
     settings = Settings(
         limits=limits or Limits(),
         ice_servers=ice_servers or IceServers(),
@@ -295,6 +316,6 @@ def serve(
         token_secret=token_secret,
         metrics_address=metrics_address,
         log_clients=log_clients,
-        keeping=Keeping(location=keep) if keep else None,
+        keeping=Keeping(location=keep, hosts=hosts) if keep else None,
     )
     return Server((host, port), settings)

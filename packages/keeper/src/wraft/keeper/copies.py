@@ -5,6 +5,11 @@ of the next leader, and the configuration that ends the keeping. So a limit stop
 commands*: those of the present term, with no other entry in their message. All other entries may
 use a reserve. So may a snapshot, which needs space before it frees any. A leader whose entries are
 refused takes one (`wraft.core.consensus.extensions.keepers.on_refusal`).
+
+No reserve is shared, because the keeper cannot tell a real election from a stranger's. Each copy
+has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance twice,
+the second time for an incoming snapshot. On a full keeper no allowance grows, but each copy can
+still use its own.
 """
 
 import secrets
@@ -20,13 +25,15 @@ from wraft.core.types import COMMAND, KEEPER_PREFIX, Entry, Index, NodeId, Term
 from wraft.core.wire.messages import Header, InstallSnapshot, SnapshotReply
 from wraft.keeper.database import Database
 
-ROW_BYTES: Final = 64
-"""What an entry or a chunk counts beside its data."""
-COPY_BYTES: Final = 256
-"""What an empty copy counts towards `Limits.total_bytes`."""
+ROW_BYTES: Final = 128
+"""What an entry or a chunk counts beside its data: its row, and its item in the index."""
+COPY_BYTES: Final = 4096
+"""What the row of a copy or a mark counts. The server bounds every field of its `KeeperState`."""
+OWN_RESERVE: Final = 32 << 10
+"""Enough for about a hundred elections, or for the configurations that end the keeping."""
 SMALLEST_RESERVE: Final = 1 << 20
 DISK_RESERVE: Final = 64 << 20
-"""With less free space on the disk, the keeper is full."""
+"""For the write-ahead log."""
 
 FULL: Final = (
     "The server that keeps the copy is full, so it takes no changes. Nothing is lost. Tell the"
@@ -48,7 +55,7 @@ class Limits(Struct, frozen=True, kw_only=True):
     copy_bytes: int
     """Of the log and the snapshot of one cluster. Its reserve is as large, and at least 1 MiB."""
     total_bytes: int
-    """Of all copies. Their reserve is a tenth of it, and at least 1 MiB."""
+    """Of all copies, with their reserves."""
     address_copies: int
     """New copies in a day for one client address."""
     days: int
@@ -97,13 +104,13 @@ class Transaction:
         self._added_copies = 0
         self._added_bytes = 0
         self._totals: tuple[int, int] | None = None
-        self._free_bytes: float | None = None
+        self._capacity: float | None = None
         self._copies: dict[bytes, StoredCopy] = {}
         database.begin(rooms)
         if rooms:
             for room, *row in database.execute(
-                "SELECT room, number, state, size, day FROM keeper_copies"  # noqa: S608  no values
-                f" WHERE room IN ({', '.join('?' * len(rooms))})",
+                "SELECT room, number, state, used, incoming, allowance, day"  # noqa: S608  no values
+                f" FROM keeper_copies WHERE room IN ({', '.join('?' * len(rooms))})",
                 tuple(rooms),
             ):
                 self._copies[room] = StoredCopy(self, *row)
@@ -124,9 +131,12 @@ class Transaction:
 
         :raises RefusalError: the keeper is full
         """
-        self.take_space(COPY_BYTES, reserve=0)
-        row = (secrets.randbits(63), _encode(KeeperState()), 0, self._today)
-        self.database.execute("INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?)", (room, *row))
+        if not self.take_space(COPY_BYTES + 2 * OWN_RESERVE):
+            raise RefusalError("full", FULL)
+        row = (secrets.randbits(63), _encode(KeeperState()), 0, 0, OWN_RESERVE, self._today)
+        self.database.execute(
+            "INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?, ?, ?)", (room, *row)
+        )
         self._added_copies += 1
         copy = self._copies[room] = StoredCopy(self, *row)
         return copy
@@ -141,7 +151,7 @@ class Transaction:
         ):
             self.database.execute(statement, (copy.number,))
         self._added_copies -= 1
-        self.free_space(copy.size + COPY_BYTES)
+        self.free_space(COPY_BYTES + 2 * copy.allowance)
 
     def find_expired(self, most: int) -> list[bytes]:
         """Return rooms for `expire`. They are not locked."""
@@ -170,22 +180,15 @@ class Transaction:
             self._totals = int(copies or 0), int(size or 0)
         return self._totals[0] + self._added_copies, self._totals[1] + self._added_bytes
 
-    def take_space(self, size: int, *, reserve: float) -> None:
-        """Count new bytes, which may use this part of the reserve.
-
-        :raises RefusalError: the keeper is full
-        """
-        most = self.limits.total_bytes
-        if reserve:
-            most += int(reserve * max(most // 10, SMALLEST_RESERVE))
-        else:
-            if self._free_bytes is None:
-                self._free_bytes = self.database.free_bytes()
-            if self._free_bytes - self._added_bytes - size < DISK_RESERVE:
-                raise RefusalError("full", FULL)
-        if self.totals()[1] + size > most:
-            raise RefusalError("full", FULL)
+    def take_space(self, size: int) -> bool:
+        """Count new bytes. False: the keeper is full, and nothing was counted."""
+        if self._capacity is None:
+            # Pages can be half empty, so what is counted can take twice as much of the disk.
+            self._capacity = (self.database.capacity() - DISK_RESERVE) / 2
+        if self.totals()[1] + size > min(self.limits.total_bytes, self._capacity):
+            return False
         self._added_bytes += size
+        return True
 
     def free_space(self, size: int) -> None:
         self._added_bytes -= size
@@ -198,7 +201,9 @@ class Transaction:
         rows = [row for copy in self._copies.values() if (row := copy.changed_row())]
         if rows:
             self.database.execute_many(
-                "UPDATE keeper_copies SET state = ?, size = ?, day = ? WHERE number = ?", rows
+                "UPDATE keeper_copies SET state = ?, used = ?, incoming = ?, allowance = ?, day = ?"
+                " WHERE number = ?",
+                rows,
             )
         is_changed = bool(self._added_copies or self._added_bytes)
         totals = self.totals() if is_changed or self._totals else None
@@ -216,15 +221,12 @@ class Transaction:
 class StoredCopy:
     """The `KeeperStorage` of one cluster, within one transaction."""
 
-    def __init__(
-        self, transaction: Transaction, number: int, state: bytes, size: int, day: int
-    ) -> None:
+    def __init__(self, transaction: Transaction, number: int, state: bytes, *counts: int) -> None:
         self.number = number
         self.state = _decode_state(state)
-        self.size = size
-        """The bytes of its entries and chunks."""
-        self.day = day
-        self._stored = (self.state, size, day)
+        # The bytes of its log and snapshot, and those of a snapshot that is not complete.
+        self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
+        self._stored = (self.state, *counts)
         self._transaction = transaction
         self._execute = transaction.database.execute
         self._limit = transaction.limits.copy_bytes
@@ -236,23 +238,18 @@ class StoredCopy:
     def keeper_id(self) -> NodeId:
         return f"{KEEPER_PREFIX}{self.number:016x}"
 
-    @property
-    def used_bytes(self) -> int:
-        """What counts towards `Limits.copy_bytes`: all but a snapshot that is on its way."""
-        incoming = self.state.incoming
-        return self.size - (0 if incoming is None else incoming.received)
-
     def close(self) -> None:
         """Delete all but a mark. It expires as a copy does."""
         self._execute("DELETE FROM keeper_entries WHERE number = ?", (self.number,))
         self._execute("DELETE FROM keeper_chunks WHERE number = ?", (self.number,))
-        self._transaction.free_space(self.size)
-        self.state, self.size = KeeperState(is_closed=True), 0
+        self._set_allowance(0)
+        self.state, self.used_bytes, self.incoming_bytes = KeeperState(is_closed=True), 0, 0
 
-    def changed_row(self) -> tuple[bytes, int, int, int] | None:
-        if (self.state, self.size, self.day) == self._stored:
+    def changed_row(self) -> tuple[object, ...] | None:
+        counts = (self.used_bytes, self.incoming_bytes, self.allowance, self.day)
+        if (self.state, *counts) == self._stored:
             return None
-        return _encode(self.state), self.size, self.day, self.number
+        return _encode(self.state), *counts, self.number
 
     def answer(
         self, keeper: Keeper, sender: NodeId, header: Header, request: KeeperRequest, now: float
@@ -261,20 +258,25 @@ class StoredCopy:
 
         :raises RefusalError: there is no space
         """
-        state, size, self._has_savepoint = self.state, self.size, False
+        state, used, incoming = self.state, self.used_bytes, self.incoming_bytes
+        self._has_savepoint = False
         if isinstance(request, InstallSnapshot):
             self._snapshot_size = request.size
         try:
-            return keeper.answer(self, sender, header, request, now)
+            reply = keeper.answer(self, sender, header, request, now)
         except RefusalError:
             if self._has_savepoint:
                 self._execute("ROLLBACK TO SAVEPOINT request")
-            self._transaction.free_space(self.size - size)
-            self.state, self.size = state, size
+            self.state, self.used_bytes, self.incoming_bytes = state, used, incoming
             if isinstance(request, InstallSnapshot) and self._can_decline(request):
                 # Otherwise the leader would send this one for ever, and never a smaller one.
                 return SnapshotReply(state.term, request.digest, request.size, 0)
             raise
+        if self.state.incoming is None:  # It may just have become the snapshot.
+            self.used_bytes, self.incoming_bytes = self.used_bytes + self.incoming_bytes, 0
+        enough = max(self.used_bytes, self.incoming_bytes) + OWN_RESERVE
+        self._set_allowance(min(self.allowance, enough))
+        return reply
 
     def _can_decline(self, chunk: InstallSnapshot) -> bool:
         """Whether the log has all entries of a snapshot, which would only compact it."""
@@ -312,14 +314,16 @@ class StoredCopy:
             reserve = 0.5 if commands else 1.0
         if self.used_bytes + size > self._limit + reserve * (self._with_reserve - self._limit):
             raise self._quota_error()
-        self._grow(size, reserve=reserve)
+        self._make_room(self.used_bytes, size, reserve=reserve)
+        self.used_bytes += size
         self._transaction.database.execute_many(
             "INSERT INTO keeper_entries VALUES (?, ?, ?, ?, ?)",
             [(self.number, entry.index, entry.term, entry.kind, entry.data) for entry in entries],
         )
 
     def delete_entries(self, first: Index, last: Index, /) -> None:
-        self._delete("keeper_entries WHERE number = ? AND place BETWEEN ? AND ?", first, last)
+        rows = "keeper_entries WHERE number = ? AND place BETWEEN ? AND ?"
+        self.used_bytes -= self._delete(rows, ROW_BYTES, first, last)
 
     def chunk(self, name: bytes, offset: int, /) -> bytes | None:
         rows = self._execute(
@@ -329,34 +333,59 @@ class StoredCopy:
         return rows[0][0] if rows else None
 
     def add_chunk(self, name: bytes, offset: int, data: bytes, /) -> None:
-        size = len(data) + ROW_BYTES
+        size = len(data) + _chunk_row_bytes(name)
         largest = max(self._limit, min(self.used_bytes, self._with_reserve))
         if (offset == 0 and self._snapshot_size > largest) or (
-            self.size + size > 2 * self._with_reserve
+            self.used_bytes + self.incoming_bytes + size > 2 * self._with_reserve
         ):
             raise self._quota_error()
-        self._grow(size, reserve=1)
+        self._make_room(self.incoming_bytes, size, reserve=0.5)
+        self.incoming_bytes += size
         self._execute(
             "INSERT INTO keeper_chunks VALUES (?, ?, ?, ?)", (self.number, name, offset, data)
         )
 
     def delete_chunks(self, name: bytes, /) -> None:
-        self._delete("keeper_chunks WHERE number = ? AND name = ?", name)
+        size = self._delete(
+            "keeper_chunks WHERE number = ? AND name = ?", _chunk_row_bytes(name), name
+        )
+        if self.state.incoming is not None and self.state.incoming.name == name:
+            self.incoming_bytes -= size
+        else:
+            self.used_bytes -= size
 
-    def _grow(self, size: int, *, reserve: float) -> None:
-        self._transaction.take_space(size, reserve=reserve)
-        self.size += size
+    def _make_room(self, present: int, size: int, *, reserve: float) -> None:
+        """Raise the allowance for `size` more bytes, or else take this part of `OWN_RESERVE`.
 
-    def _delete(self, rows: str, *values: object) -> None:
+        :param present: `used_bytes` or `incoming_bytes`, whichever is to grow
+        :raises RefusalError: the keeper is full
+        """
+        # A snapshot that replaces few entries can leave `used_bytes` above the allowance.
+        half = (self.used_bytes + self.incoming_bytes + size + 1) // 2
+        wanted = max(present + size + OWN_RESERVE, half, self.allowance)
+        needed = max(present + size + (1 - reserve) * OWN_RESERVE, half)
+        if not self._set_allowance(wanted) and needed > self.allowance:
+            raise RefusalError("full", FULL)
+
+    def _set_allowance(self, allowance: int) -> bool:
+        """False: the keeper is too full for that."""
+        growth = 2 * (allowance - self.allowance)
+        if growth <= 0:
+            self._transaction.free_space(-growth)
+        elif not self._transaction.take_space(growth):
+            return False
+        self.allowance = allowance
+        return True
+
+    def _delete(self, rows: str, row_bytes: int, *values: object) -> int:
+        """Return the bytes that the rows have counted."""
         if not self._has_savepoint:  # What replaces these rows may be refused.
             self._has_savepoint = True
             self._execute("SAVEPOINT request")
         values = (self.number, *values)
         ((count, data),) = self._execute(f"SELECT COUNT(*), SUM(LENGTH(data)) FROM {rows}", values)  # noqa: S608  constants
         self._execute(f"DELETE FROM {rows}", values)  # noqa: S608  constants
-        size = count * ROW_BYTES + (data or 0)
-        self._transaction.free_space(size)
-        self.size -= size
+        return int(count * row_bytes + (data or 0))
 
     def _quota_error(self) -> RefusalError:
         limit = self._limit
@@ -367,3 +396,7 @@ class StoredCopy:
             " lost. Delete what you no longer need and reload, or keep the data only on your"
             " devices, or ask the owner of the site for more space.",
         )
+
+
+def _chunk_row_bytes(name: bytes) -> int:
+    return ROW_BYTES + 2 * len(name)  # The name is in the row and in the index.

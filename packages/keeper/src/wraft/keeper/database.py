@@ -12,7 +12,8 @@ VERSION: Final = 1
 _TABLES: Final = """
 CREATE TABLE keeper_copies (
     room {bytes} PRIMARY KEY, number BIGINT NOT NULL UNIQUE,
-    state {bytes} NOT NULL, size BIGINT NOT NULL, day BIGINT NOT NULL
+    state {bytes} NOT NULL, used BIGINT NOT NULL, incoming BIGINT NOT NULL,
+    allowance BIGINT NOT NULL, day BIGINT NOT NULL
 ){clustered};
 CREATE INDEX keeper_copies_by_day ON keeper_copies (day);
 CREATE TABLE keeper_entries (
@@ -56,8 +57,8 @@ class Database(Protocol):
     def rollback(self) -> None:
         """End a transaction that has failed, if there is one. It raises nothing."""
 
-    def free_bytes(self) -> float:
-        """Return how much more fits on the disk; `inf` if that is unknown."""
+    def capacity(self) -> float:
+        """Return how large the database can become on its disk; `inf` if that is unknown."""
 
     def close(self) -> None:
         """End the connection."""

@@ -1,11 +1,17 @@
-"""Runs transactions in a thread. All jobs that wait share one transaction, and so one sync."""
+"""Runs transactions in a thread. Jobs that wait share one transaction, and so one sync.
+
+Transactions are short, and the rooms that have recently used the least time go first. So a quiet
+room waits for two transactions, however many jobs the other rooms have queued.
+"""
 
 import asyncio
 import concurrent.futures
+import heapq
 import logging
 import time
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
+from itertools import chain, islice
 from pathlib import Path
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
@@ -20,6 +26,10 @@ T = TypeVar("T")
 SECONDS_IN_DAY: Final = 86_400
 _MOST_JOBS: Final = 64
 """In one transaction. PostgreSQL has room for as many locks of each connection."""
+_WORK_SECONDS: Final = 0.01
+"""After this time a transaction begins no further job."""
+_HALF_LIFE: Final = 10.0
+"""Seconds after which the time that a room has used counts half."""
 _REPORT_SECONDS: Final = 60.0
 _UNAVAILABLE: Final = (
     "The server that keeps the copy cannot use its database at present. Nothing is lost, and"
@@ -55,7 +65,7 @@ class Job(NamedTuple, Generic[T]):
 
 
 class GroupCommit:
-    """Runs jobs in the order in which they come. `done` is called when a job is durable."""
+    """Runs the jobs of each room in order. `done` is called when a job is durable."""
 
     def __init__(self, limits: Limits) -> None:
         self.transactions = 0
@@ -66,7 +76,11 @@ class GroupCommit:
         self._loop = asyncio.get_running_loop()
         self._thread = concurrent.futures.ThreadPoolExecutor(1, "wraft-keeper")
         self._database: Database
-        self._waiting: deque[Job[Any]] = deque()
+        self._waiting: defaultdict[bytes | None, deque[Job[Any]]] = defaultdict(deque)
+        """A job stays in its room's queue until it has a result."""
+        self._spent: dict[bytes | None, float] = {}
+        """Seconds of recent work for each room. Used only within or between transactions."""
+        self._next_halving = 0.0
         self._idle = asyncio.Event()
         self._idle.set()
         self._next_report = 0.0
@@ -88,19 +102,30 @@ class GroupCommit:
         self._thread.shutdown()
 
     def add(self, job: Job[T]) -> None:
-        self._waiting.append(job)
+        self._waiting[job.room].append(job)
         if self._idle.is_set():
             self._idle.clear()
             self._loop.call_soon(self._start)  # Other sockets may have a job in this turn, too.
 
     def _start(self) -> None:
-        jobs = [self._waiting.popleft() for _ in range(min(len(self._waiting), _MOST_JOBS))]
+        if (now := time.monotonic()) >= self._next_halving:
+            self._next_halving = now + _HALF_LIFE
+            self._spent = {room: spent / 2 for room, spent in self._spent.items() if spent > 0.001}
+        rooms = heapq.nsmallest(
+            _MOST_JOBS, self._waiting, key=lambda room: self._spent.get(room, 0)
+        )
+        jobs = [*islice(chain.from_iterable(self._waiting[room] for room in rooms), _MOST_JOBS)]
         self.transactions += 1
         self._thread.submit(
             lambda: self._loop.call_soon_threadsafe(self._finish, jobs, self._run(jobs))
         )
 
     def _finish(self, jobs: Sequence[Job[Any]], results: Sequence[object]) -> None:
+        jobs = jobs[: len(results)]
+        for job in jobs:
+            self._waiting[job.room].popleft()
+            if not self._waiting[job.room]:
+                del self._waiting[job.room]
         is_running = bool(self._waiting)
         if is_running:
             self._start()
@@ -127,7 +152,7 @@ class GroupCommit:
                 today=self._today(),
                 notes_use=not is_retry,
             )
-            results = [_attempt(job, transaction) for job in jobs]
+            results = self._work(jobs, transaction)
             self.totals = transaction.commit(self._part) or self.totals
         except Exception as error:  # noqa: BLE001  it is logged, and must not end the thread
             self._database.rollback()
@@ -136,6 +161,19 @@ class GroupCommit:
             # One job must not make the others fail. On a full disk, those that only read succeed.
             # If the commit was durable after all, the job is like a message that came twice.
             return [self._run([job], is_retry=True)[0] for job in jobs]
+        return results
+
+    def _work(self, jobs: Sequence[Job[Any]], transaction: Transaction) -> list[object]:
+        """Return the results of as many of the first jobs as there is time for."""
+        results: list[object] = []
+        began = before = time.monotonic()
+        for job in jobs:
+            results.append(_attempt(job, transaction))
+            now = time.monotonic()
+            self._spent[job.room] = self._spent.get(job.room, 0) + now - before
+            if now - began > _WORK_SECONDS:
+                break
+            before = now
         return results
 
     def _today(self) -> int:

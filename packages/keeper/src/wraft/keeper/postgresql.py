@@ -88,7 +88,7 @@ class PostgresqlDatabase:
         with contextlib.suppress(psycopg.Error):  # the next `begin` connects again
             self._connection.rollback()
 
-    def free_bytes(self) -> float:
+    def capacity(self) -> float:
         return math.inf
 
     def close(self) -> None:

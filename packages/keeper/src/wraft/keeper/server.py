@@ -9,7 +9,7 @@ import logging
 import secrets
 import time
 from collections import Counter
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from functools import partial
 from typing import Final, NamedTuple, Protocol, Self
 
@@ -19,9 +19,9 @@ from msgspec import DecodeError, Struct
 
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.keeper import Keeper, KeeperRequest, is_removed
-from wraft.core.types import NodeId, Term
+from wraft.core.types import NOOP, NodeId, Term
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import FetchLog, Header, InstallSnapshot, Removal
+from wraft.core.wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, Removal
 from wraft.keeper.copies import Limits, RefusalError, StoredCopy, Transaction
 from wraft.keeper.group_commit import SECONDS_IN_DAY, GroupCommit, Job
 from wraft.keeper.viewers import ViewerConnection, Viewers
@@ -40,6 +40,12 @@ _REQUEST_BYTES: Final = 16 * 1024
 """What a request weighs beside its size."""
 _LONGEST_NAME: Final = 64
 """Bytes in the name of a snapshot."""
+_LONGEST_CLUSTER_ID: Final = 230
+"""Bytes. With more, the header of a reply could exceed its 255 bytes."""
+_LONGEST_NOOP: Final = 256
+"""Bytes in a sealed no-op."""
+_MOST_ENTRIES: Final = 4096
+"""In one request, during which other rooms wait. Members send up to 1024 by default."""
 _REFUSAL_SECONDS: Final = 1.0
 """Between two equal refusals of requests: a leader repeats its request with each heartbeat."""
 _SWEEP_SECONDS: Final = 3600.0
@@ -115,7 +121,8 @@ class KeeperServer:
     """A keeper. Use it once, as an async context manager, and close all links before its end.
 
     :param location: a folder for SQLite, or an address like `postgresql://...`
-    :param hosts: the names under which members reach it; if there are none, that in each request
+    :param is_own_host: whether a `Hello.host` names this keeper. Never ask the request: another
+        keeper could relay the challenge to its members, and use their signatures here
     :param check_token: returns what is wrong with an access token, or None
     :raises DatabaseError: at the beginning of the block, the database cannot be opened
     """
@@ -125,12 +132,12 @@ class KeeperServer:
         location: str,
         limits: Limits,
         *,
-        hosts: Collection[str] = (),
+        is_own_host: Callable[[str], bool],
         check_token: Callable[[str], str | None] = lambda _: None,
     ) -> None:
         self._location = location
         self._limits = limits
-        self._hosts = hosts
+        self._is_own_host = is_own_host
         self._check_token = check_token
         self._loop = asyncio.get_running_loop()
         self._jobs = GroupCommit(limits)
@@ -156,13 +163,12 @@ class KeeperServer:
         self._viewers.close()
         await self._jobs.close()
 
-    def connect(self, link: Link, address: str | None, host: str) -> "MemberConnection":
+    def connect(self, link: Link, address: str | None) -> "MemberConnection":
         """Serve a new WebSocket.
 
         :param address: whose limits hold for the client; None: no limits
-        :param host: the name in the client's request, in the form of `Hello.host`
         """
-        connection = MemberConnection(link, address, self._hosts or (host,))
+        connection = MemberConnection(link, address)
         link.send(encode_frame(frames.Challenge(connection.nonce)))
         return connection
 
@@ -263,11 +269,11 @@ class KeeperServer:
             Ed25519PublicKey.from_public_bytes(hello.public_key).verify(hello.signature, signed)
         except (InvalidSignature, ValueError):
             raise _invalid("a wrong signature") from None
-        if hello.host not in connection.hosts:
+        if not self._is_own_host(hello.host):
             raise RefusalError(
                 "invalid",
                 f"The keeper does not know itself as {hello.host[:100]!r}. Tell the owner of the"
-                " site: the web server must pass the header Host, or --keep-host must name it.",
+                " site: --keep-host must list each name under which members reach it.",
             )
         name = bytes.fromhex(frames.room_of(hello.public_key))
         room = self._rooms.get(name) or _Room(name)
@@ -301,6 +307,13 @@ class KeeperServer:
             return
         if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
             raise _invalid("a snapshot with a name that is too long")
+        if len(header.cluster_id.encode()) > _LONGEST_CLUSTER_ID:
+            raise _invalid("a cluster id that is too long")
+        entries = request.entries if isinstance(request, AppendEntries) else ()
+        if len(entries) > _MOST_ENTRIES:
+            raise _invalid(f"more than {_MOST_ENTRIES} entries in one message (max_append_entries)")
+        if any(entry.kind == NOOP and len(entry.data) > _LONGEST_NOOP for entry in entries):
+            raise _invalid("a no-op with data")
         keeper_id = frame.keeper_id
 
         def work(transaction: Transaction) -> _Outcome:
@@ -448,7 +461,7 @@ class KeeperServer:
             del room.members[connection.member]
             # As a job, because requests of this member may still wait.
             forget = room.keeper.on_disconnected
-            self._jobs.add(Job(None, lambda _: forget(connection.member), lambda _: None))
+            self._jobs.add(Job(room.name, lambda _: forget(connection.member), lambda _: None))
         return room
 
     def _disconnect_all(self, room: _Room) -> None:
@@ -493,7 +506,6 @@ class MemberConnection:
     __slots__ = (
         "_pending",
         "address",
-        "hosts",
         "is_closed",
         "is_greeted",
         "link",
@@ -505,10 +517,9 @@ class MemberConnection:
         "viewer",
     )
 
-    def __init__(self, link: Link, address: str | None, hosts: Collection[str]) -> None:
+    def __init__(self, link: Link, address: str | None) -> None:
         self.link = link
         self.address = address
-        self.hosts = hosts
         self.nonce = secrets.token_bytes(frames.NONCE_BYTES)
         self.number = secrets.randbits(53)
         """Random, so that it is also new after a restart."""

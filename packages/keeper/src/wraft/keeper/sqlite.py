@@ -77,12 +77,12 @@ class SqliteDatabase:
         with contextlib.suppress(sqlite3.Error):  # the next `begin` reports it
             self._connection.rollback()
 
-    def free_bytes(self) -> float:
-        ((unused,),) = self.execute(
-            "SELECT freelist_count * page_size FROM pragma_freelist_count, pragma_page_size"
+    def capacity(self) -> float:
+        ((size,),) = self.execute(
+            "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size"
         )
         try:
-            return float(unused + shutil.disk_usage(self._folder).free)
+            return float(size + shutil.disk_usage(self._folder).free)
         except OSError as error:
             raise DatabaseError(str(error)) from error
 

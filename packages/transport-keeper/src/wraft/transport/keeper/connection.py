@@ -374,7 +374,7 @@ class KeeperConnection:
             async with self._platform.connect(room_url(self.info.url, signer.public_key)) as socket:
                 challenge = await self._receive(socket, frames.Challenge)
                 assert isinstance(challenge, frames.Challenge)  # noqa: S101 - for the type checker
-                host = urlsplit(self.info.url).hostname or ""
+                host = frames.host_of(self.info.url)
                 signed = frames.signed_bytes(challenge.nonce, member, host)
                 [signature] = await signer.sign([signed])
                 hello = frames.Hello(signer.public_key, signature, member, token, host)

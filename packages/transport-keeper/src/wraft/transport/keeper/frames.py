@@ -9,6 +9,7 @@ The keeper sends `Challenge`, and the member answers `Hello`. Then the keeper se
 
 import hashlib
 from typing import Annotated, Final, TypeAlias
+from urllib.parse import urlsplit
 
 import msgspec
 from msgspec import Meta, Struct
@@ -52,8 +53,8 @@ class Challenge(Struct, frozen=True, array_like=True, tag=1):
 class Hello(Struct, frozen=True, array_like=True, tag=2):
     """The member's first frame: it enters the room of `public_key` (Ed25519).
 
-    `signature` is over `signed_bytes`. `host` is the name that the member dialled: in lower case,
-    without a port or brackets. A newer connection of a member replaces the older one.
+    `signature` is over `signed_bytes`. `host` is `host_of` the address that the member dialled.
+    A newer connection of a member replaces the older one.
     """
 
     public_key: Annotated[bytes, Meta(min_length=32, max_length=32)]
@@ -188,6 +189,12 @@ def decode_keeper_frame(data: bytes) -> KeeperFrame:
 def signed_bytes(nonce: bytes, member: str, host: str) -> bytes:
     """Return what `Hello` signs. With `host`, a keeper cannot use the signature at another one."""
     return _encode(("wraft keeper hello 1", nonce, member, host))
+
+
+def host_of(url: str) -> str:
+    """Return the `Hello.host` of a keeper's address, like "example.org:443" or "::1:8765"."""
+    parts = urlsplit(url)
+    return f"{parts.hostname}:{parts.port or (443 if parts.scheme == 'wss' else 80)}"
 
 
 def room_of(public_key: bytes) -> str:
