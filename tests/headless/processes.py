@@ -265,7 +265,7 @@ class Cluster:
         """A file with a token that has all rights. The first use creates it, and needs a leader."""
         file = self.directory / "client.token"
         if not file.exists():
-            rights = ("--write", "", "--propose", "--admin")
+            rights = ("--write-all", "--propose", "--admin")
             self.running[0].run("token create", *rights, "--out", file, "--timeout", str(TIMEOUT))
         return file
 

@@ -65,3 +65,15 @@ def test_who_may_connect_and_what_operators_see() -> None:
         metrics_address=("::1", 9101),
         log_clients=True,
     )
+
+
+def test_an_empty_value_does_not_remove_a_protection(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with pytest.raises(SystemExit, match="2"):
+        parse(["--host", ""])
+    assert "the address is empty" in capsys.readouterr().err
+    monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "")
+    with pytest.raises(SystemExit, match="2"):
+        parse([])
+    assert "INTRODUCER_TOKEN_SECRET is empty" in capsys.readouterr().err

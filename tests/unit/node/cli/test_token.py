@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.processes import wraft
-from wraft.node.cli import subcommand
+from wraft.node.cli import credentials, subcommand
 from wraft.node.errors import ExitCode
 from wraft.transport.common.client_token import ClientToken, new_token
 
@@ -66,3 +66,20 @@ def test_no_file_stays_if_no_token_was_made() -> None:
     result = wraft("token", "create", "--admin", "--out", "new", "--data", "missing")
     assert result.code == ExitCode.NOT_RUNNING
     assert not Path("new").exists()
+
+
+@pytest.mark.parametrize("option", ["--read", "--write"])
+def test_an_empty_prefix_does_not_grant_every_key(
+    option: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    parse = credentials.token.parser().parse_args
+    with pytest.raises(SystemExit, match="2"):
+        parse(["create", option, ""])
+    assert "the prefix is empty" in capsys.readouterr().err
+    assert vars(parse(["create", f"{option}-all"]))[option[2:]] == [""]
+
+
+def test_an_empty_token_does_not_fall_back_to_the_key(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("WRAFT_KEY", KEY)
+    monkeypatch.setenv("WRAFT_TOKEN", "")
+    assert "--server needs a token" in wraft("status", *SERVER).error

@@ -38,7 +38,7 @@ from wraft.node.client.client import connector
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.member.requests import GetStatus
-from wraft.node.service import client_server
+from wraft.node.service import budget, client_server
 from wraft.transport.common.client_token import new_token
 
 pytestmark = pytest.mark.real_clock
@@ -285,11 +285,11 @@ async def test_a_query_that_is_too_large_fails_alone() -> None:
 
 
 async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client_server, "_MAX_QUERIES", 1)
+    monkeypatch.setattr(budget, "_MAX_REQUEST_BYTES", 1)
     async with cluster() as members, members.client() as client:
         watches = [Cluster(client).watch(after=0) for _ in range(2)]
         waiting, surplus = (asyncio.ensure_future(anext(watch)) for watch in watches)
-        with pytest.raises(Overloaded, match=r"^too many queries are pending, the limit is 1: try"):
+        with pytest.raises(Overloaded, match="this token has too many pending queries"):
             await asyncio.wait_for(surplus, 60)
         await Cluster(client).put("colour", "red")
         assert (await waiting).value == "red"

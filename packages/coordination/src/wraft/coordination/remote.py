@@ -17,6 +17,7 @@ from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.errors import PermissionDenied
 from wraft.coordination.state import commands, queries
 from wraft.coordination.state.commands import AsCaller, Command, Grant, Transaction, leases_of
+from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import AnyQuery, GetEntries, GetEntry, GetRevision, Query
 
 __all__ = [
@@ -28,6 +29,8 @@ __all__ = [
     "GetRevision",
     "NodeConnection",
     "Query",
+    "expire_leases",
+    "with_owner",
 ]
 
 
@@ -120,6 +123,18 @@ class Access:
             self.check_read(name_of(asked))
         else:
             raise _no_rule(asked)
+
+
+def with_owner(caller: str, command: Command) -> Command:
+    """Return what a caller with all rights proposes, so that its leases also end with its token."""
+    return AsCaller(caller, command) if caller and isinstance(command, Grant) else command
+
+
+def expire_leases(state: Coordination, has_ended: Callable[[str], bool]) -> list[Command]:
+    """Return commands that end the leases of these callers, unless they are renewed first."""
+    leases = state.leases.by_number.items()
+    ended = set(filter(has_ended, {lease.caller for _, lease in leases} - {""}))
+    return [commands.Expire(n, lease.renewals) for n, lease in leases if lease.caller in ended]
 
 
 def _needs_caller(command: object) -> bool:

@@ -335,7 +335,10 @@ def _read_secret(given: argparse.Namespace, name: str) -> str:
     """
     file: Path | None = getattr(given, f"{name}_file")
     if file is None:
-        return os.environ.get(f"INTRODUCER_{name.upper()}", "")
+        variable = f"INTRODUCER_{name.upper()}"
+        if os.environ.get(variable) == "":  # that would switch off what it protects
+            raise ValueError(f"{name}_file is not given, and {variable} is empty: set or unset it")
+        return os.environ.get(variable, "")
     try:
         secret = file.read_text(encoding="utf-8").strip()
     except OSError as error:
@@ -368,6 +371,8 @@ def _address(text: str) -> tuple[str, int]:
 
 
 def _host(text: str) -> str:
+    if not text:  # The system would listen on all interfaces.
+        raise argparse.ArgumentTypeError("the address is empty: give 0.0.0.0 for all interfaces")
     return text.strip("[]")  # an IPv6 address, written as in a URL
 
 

@@ -55,7 +55,7 @@ class StateMistake(RaftError, AssertionError):
 
 
 class TooLarge(RaftError, ValueError):
-    """A command or a message is too large. It was not proposed or sent.
+    """A command, a message or an answer is too large. It was not proposed or sent.
 
     A command may have 256 KiB, encoded, and a message of ``Node.send_message`` 16 KiB.
     """

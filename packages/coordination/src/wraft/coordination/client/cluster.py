@@ -61,7 +61,10 @@ class Cluster:
         return await self._connection.query(GetEntry(key))
 
     async def entries(self, prefix: str = "") -> Entries:
-        """Return all keys that begin with `prefix`, and the revision at which they were read."""
+        """Return all keys that begin with `prefix`, and the revision at which they were read.
+
+        :raises TooLarge: there are more than 100,000
+        """
         return await self._connection.query(GetEntries(prefix))
 
     async def put(

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
 from itertools import chain
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast, runtime_checkable
+
+from sortedcontainers import SortedDict
 
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
@@ -91,7 +92,9 @@ class NodeConnection:
 
     async def query(self, query: Query[T], /) -> T:
         """See `MemberConnection`."""
-        return await self._node.read(query.answer)
+        # As callbacks of `read`, all concurrent queries would run in one step of the member.
+        await self._node.read(lambda _: None)
+        return query.answer(self._state)
 
     async def wait(self, query: Query[T | None], /) -> T:
         """See `MemberConnection`."""
@@ -152,7 +155,7 @@ class _Waiting:
         self._state = state
         self._watches: dict[str, dict[_Call, ChangesOrProgress]] = {}
         """By their prefixes."""
-        self._lengths: Counter[int] = Counter()
+        self._lengths: SortedDict[int, int] = SortedDict()
         """How many watches have a prefix of each length."""
         self._others: dict[_Call, Query[Any]] = {}
         self._seen = state.revision
@@ -165,7 +168,7 @@ class _Waiting:
         call = asyncio.get_running_loop().create_future()
         if isinstance(query, ChangesOrProgress):
             self._watches.setdefault(query.prefix, {})[call] = query
-            self._lengths[len(query.prefix)] += 1
+            self._lengths[len(query.prefix)] = self._lengths.get(len(query.prefix), 0) + 1
         else:
             self._others[call] = query
         return call
@@ -176,7 +179,9 @@ class _Waiting:
             del self._watches[prefix][call]
             if not self._watches[prefix]:
                 del self._watches[prefix]
-            self._lengths -= Counter([len(prefix)])
+            self._lengths[len(prefix)] -= 1
+            if not self._lengths[len(prefix)]:
+                del self._lengths[len(prefix)]
         else:
             del self._others[call]
         if not self._watches and not self._others:
@@ -193,8 +198,7 @@ class _Waiting:
             for call, watch in self._watches[prefix].items():
                 if not call.done():
                     watch.skip(self._seen)
-                    if watch.answer(state) is not None:
-                        call.set_result(None)
+                    call.set_result(None)  # Its own task does the work of collecting the changes.
         self._seen = state.revision
 
     def _prefixes_to_ask(self) -> list[str]:
@@ -204,7 +208,9 @@ class _Waiting:
             self._progress_at = state.revision + PROGRESS_INTERVAL
             return list(self._watches)
         events = state.store.events("", self._seen)
-        starts = {event.key[:length] for length in self._lengths for event in events}
+        longest = max((len(event.key) for event in events), default=0)
+        lengths = self._lengths.irange(maximum=longest)
+        starts = {event.key[:length] for length in lengths for event in events}
         return [start for start in starts if start in self._watches]
 
     def _on_status(self, status: Status) -> None:

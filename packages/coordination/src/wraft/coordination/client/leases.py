@@ -91,6 +91,8 @@ T = TypeVar("T")
 
 _RENEWALS: Final = 3
 """How often a lease is renewed in its time."""
+_MAX_INTERVAL: Final = 5.0
+"""Seconds between renewals, so that a holder notices the end of its token before the lease ends."""
 
 
 class RenewedLease:
@@ -169,7 +171,7 @@ class RenewedLease:
 
     async def _renew(self) -> None:
         """Renew the lease while it has users, and a little longer: the next one may come soon."""
-        pause = self._ttl / _RENEWALS
+        pause = interval = min(self._ttl / _RENEWALS, _MAX_INTERVAL)
         idle = 0
         try:
             async with asyncio.timeout_at(self._end) as limit:
@@ -185,7 +187,7 @@ class RenewedLease:
                     except Exception:  # noqa: BLE001 - the users must learn it if the lease ends
                         pause = self._ttl / 10
                         continue
-                    pause = self._ttl / _RENEWALS
+                    pause = interval
                     self.was_renewed = True
                     self._end = started + self._ttl
                     limit.reschedule(self._end)

@@ -14,7 +14,7 @@ from wraft.coordination.client.leases import SingleStart
 from wraft.coordination.errors import Compacted, MirrorStopped
 from wraft.coordination.state.queries import GetChanges, GetEntries, GetRevision
 from wraft.coordination.state.store import Entry
-from wraft.core import RaftError, StateFailed, Stopped
+from wraft.core import RaftError, StateFailed, Stopped, TooLarge
 
 
 class Watch:
@@ -79,7 +79,8 @@ class Mirror(Mapping[str, str]):
     of the cluster, the mirror reads all keys again. To write, use the calls of the cluster.
 
     Reads raise `MirrorStopped` if waiting does not help: the member has stopped or cannot apply the
-    log, the client is closed, or this process was forked from the one that has the mirror.
+    log, the client is closed, there are too many keys to read them again, or this process was
+    forked from the one that has the mirror.
     """
 
     def __init__(self, connection: MemberConnection, prefix: str) -> None:
@@ -161,7 +162,8 @@ class Mirror(Mapping[str, str]):
                     self._problem = str(error)
                     return
                 except Exception as error:  # noqa: BLE001 - reads raise it
-                    if isinstance(error, StateFailed) or not isinstance(error, RaftError):
+                    is_lasting = isinstance(error, StateFailed | TooLarge)
+                    if is_lasting or not isinstance(error, RaftError):
                         self._problem = f"{type(error).__name__}: {error}"
                     must_read = True
                     await asyncio.sleep(_RETRY_DELAY)

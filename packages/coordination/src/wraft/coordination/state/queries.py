@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Protocol, TypeAlias, TypeVar
+from itertools import islice
+from typing import Final, Protocol, TypeAlias, TypeVar
 
 from msgspec import Struct
 
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queues import Item
 from wraft.coordination.state.store import Entry
+from wraft.core import TooLarge
+
+MAX_ENTRIES: Final = 100_000
+"""How many keys one query returns. A member sends no heartbeat while it collects them."""
 
 Answer_co = TypeVar("Answer_co", covariant=True)
 
@@ -60,8 +65,11 @@ class GetEntries(Struct, frozen=True, array_like=True, tag="entries"):
     prefix: str = ""
 
     def answer(self, state: Coordination, /) -> Entries:
-        """Return them."""
-        return Entries(tuple(state.store.scan(self.prefix)), state.revision)
+        """Return them. :raises TooLarge: there are more than `MAX_ENTRIES`."""
+        entries = tuple(islice(state.store.scan(self.prefix), MAX_ENTRIES + 1))
+        if len(entries) > MAX_ENTRIES:
+            raise TooLarge(f"more than {MAX_ENTRIES} keys have this prefix: read longer prefixes")
+        return Entries(entries, state.revision)
 
 
 class GetRevision(Struct, frozen=True, array_like=True, tag="revision"):

@@ -93,9 +93,13 @@ def add_token_arguments(parser: argparse.ArgumentParser) -> None:
         create.add_argument(
             f"--{right}",
             action="append",
+            type=_prefix,
             default=[],
             metavar="PREFIX",
-            help=f"{what} all names that begin with this; '' for all. Can be repeated",
+            help=f"{what} all names that begin with this. Can be repeated",
+        )
+        create.add_argument(
+            f"--{right}-all", action="append_const", const="", dest=right, help=f"{what} all names"
         )
     create.add_argument(
         "--propose", action="store_true", help="propose to a State of your own, and read it"
@@ -114,12 +118,18 @@ def add_token_arguments(parser: argparse.ArgumentParser) -> None:
     )
     _add_out_option(create, "--token-file")
     add("list", "show all tokens, without their secrets")
-    revoke = add("revoke", "end a token for ever, with its connections and watches")
+    revoke = add("revoke", "end a token for ever, with its connections, watches and locks")
     which = revoke.add_mutually_exclusive_group(required=True)
     which.add_argument("id", nargs="?", metavar="ID", help="as `list` shows it")
     which.add_argument(
         "--all", action="store_true", help="all tokens, after a leak of the key or of --admin"
     )
+
+
+def _prefix(text: str) -> str:
+    if not text:  # from an unset variable, for example
+        raise argparse.ArgumentTypeError("the prefix is empty: use --read-all or --write-all")
+    return text
 
 
 def _duration(text: str) -> float:
@@ -171,6 +181,8 @@ def _date(time: float | None) -> str:
 
 def _options(rights: Rights) -> str:
     """Return the options that make a token with these rights."""
-    words = [word for prefix in rights.read for word in ("--read", prefix)]
-    words += [word for prefix in rights.write for word in ("--write", prefix)]
+    words: list[str] = []
+    for option, prefixes in ("--read", rights.read), ("--write", rights.write):
+        for prefix in prefixes:
+            words += [option, prefix] if prefix else [f"{option}-all"]
     return shlex.join(words + ["--propose"] * rights.propose + ["--admin"] * rights.admin)

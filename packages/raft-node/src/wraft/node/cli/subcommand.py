@@ -250,7 +250,7 @@ def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToke
     if options.token_file and not takes_token:
         raise InvalidArgument("no token allows this command: give --key-file FILE, or --data DIR")
     if takes_token and not options.key_file:
-        if options.token_file or os.environ.get(TOKEN_VARIABLE):
+        if options.token_file or TOKEN_VARIABLE in os.environ:  # An empty one is an error.
             return ClientToken(_token(options.token_file))
         if KEY_VARIABLE not in os.environ:
             raise InvalidArgument(

@@ -21,7 +21,7 @@ from typing import Any, Final, Protocol, Self, TypeVar, get_type_hints
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination.remote import Access, Command, Query
+from wraft.coordination.remote import Access, Command, Query, with_owner
 from wraft.core import (
     MsgpackDecoder,
     NoLeader,
@@ -108,6 +108,7 @@ class Client:
     _is_stopped = True
     _why_stopped = "this client is not connected: use it in a `with` block"
     _is_served = False
+    _caller = ""
     _access: Access | None = None
     """None: this client has all rights."""
     _patience = _SECONDS_WITHOUT_LEADER[0]
@@ -263,9 +264,9 @@ class Client:
             decoded = _decode_command(data)
         except (OverflowError, DecodeError) as error:
             raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
-        if self._access is not None and (prepared := self._access.prepare(decoded)) is not decoded:
-            return encode(prepared)
-        return data
+        access = self._access
+        prepared = with_owner(self._caller, decoded) if access is None else access.prepare(decoded)
+        return data if prepared is decoded else encode(prepared)
 
     async def _explained(self, proposing: Awaitable[T]) -> T:
         try:
@@ -369,7 +370,7 @@ class Client:
                 self._on_welcome(welcome)
 
     def _on_welcome(self, welcome: Welcome) -> None:
-        rights = welcome.rights
+        self._caller, rights = welcome.caller, welcome.rights
         self._access = None if rights.is_all else Access(welcome.caller, rights.read, rights.write)
         if not self._welcomed.done():
             self._welcomed.set_result(None)
@@ -455,6 +456,7 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
     "NoLeader": errors.NoLeader,
     "Overloaded": errors.Overloaded,
     "PermissionDenied": PermissionDenied,
+    "TooLarge": errors.TooLarge,
     "ValueError": ValueError,
 }
 

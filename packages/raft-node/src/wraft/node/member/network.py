@@ -120,7 +120,7 @@ class Network(msgspec.Struct, frozen=True):
                 )
             return TcpTransport(
                 keys,
-                listen=self.listen or DEFAULT_LISTEN,
+                listen=DEFAULT_LISTEN if self.listen is None else self.listen,
                 advertise=self.advertise,
                 join=self.join,
                 addresses=addresses,

@@ -128,13 +128,12 @@ class GetState(Request[bytes], frozen=True):
         guard.check_whole_state()
 
     async def run(self, member: AnyMember, _caller: Caller) -> bytes:
-        if self.local:
-            return _state_json(member.node.state)
-        return await member.node.read(_state_json, timeout=self.timeout)
+        if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
+            await member.node.read(lambda _: None, timeout=self.timeout)
+        return _state_json(member.node.state)
 
 
 def _state_json(state: Any) -> bytes:
-    """Convert the state to JSON during the read, before the next command changes it."""
     try:
         return msgspec.json.encode(state)
     except (TypeError, ValueError) as error:

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from contextlib import suppress
 from math import inf
 from time import monotonic
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, runtime_checkable
+from weakref import WeakValueDictionary
 
 import msgspec
 
-from wraft.coordination import PermissionDenied
-from wraft.coordination.remote import AnyQuery, NodeConnection
+from wraft.coordination import Coordination, PermissionDenied
+from wraft.coordination.remote import AnyQuery, NodeConnection, expire_leases
 from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, StateFailed, Status, Stopped
 from wraft.core.clients import (
     EXPIRED,
@@ -23,6 +25,7 @@ from wraft.core.clients import (
     decode_session_commands,
 )
 from wraft.node.errors import NodeError, exit_code_of, name_of_error
+from wraft.node.service.budget import POLL_INTERVAL, Budget
 from wraft.node.service.messages import (
     PAGE_BYTES,
     Answered,
@@ -52,12 +55,11 @@ from wraft.transport.common.client_token import Admission, Verdict
 if TYPE_CHECKING:
     from wraft.transport.tcp import ClientLink
 
-_MAX_QUERIES: Final = 4096
-"""How many queries of one client can wait."""
+_MAX_MESSAGE: Final = PAGE_BYTES + 1024
+"""Bytes in a message from a token: enough for any batch or query. Decoding cannot be paused."""
 _MAX_DENIED: Final = 4096
 _MAX_REASON: Final = 200
 """A refused batch gets so many outcomes of so many characters, however large it is."""
-_SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
 _decode_query = MsgpackDecoder(AnyQuery).decode
 
 TOKEN_LEASE: Final = 10.0
@@ -69,6 +71,10 @@ _CHECK_TIMEOUT: Final = 5.0
 """Seconds that a new client waits for a leader: less than the TCP `CONNECT_TIMEOUT`."""
 _RESPONSE_GRACE: Final = 2.0
 """Seconds for the response to a command whose token has ended. It may have revoked its own."""
+_LEASE_GRACE: Final = 15.0
+"""Seconds for which leases outlast their token, so that an honest holder of a lock stops first."""
+_SWEEP_INTERVAL: Final = 2.0
+_SWEEP_BATCH: Final = 1000
 
 Handle: TypeAlias = Callable[[bytes, Guard], Awaitable[object]]
 """Checks and carries out the encoded request of a command, and returns its result."""
@@ -93,6 +99,7 @@ class ClientServer:
         self.handle = handle
         self._node: Node[Any, Any] | None = None
         self._served: set[ServedClient] = set()
+        self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
     def start(self, node: Node[Any, Any], transports: Iterable[object]) -> None:
@@ -107,7 +114,10 @@ class ClientServer:
 
     def serve(self, link: Link, caller: Caller) -> ServedClient:
         """Serve a client that has connected. Before `start`, only commands are served."""
-        served = ServedClient(self._node, link, caller, self.handle, self._served.discard)
+        budget = self._budgets.setdefault(caller.id, Budget()) if caller.id else Budget()
+        served = ServedClient(
+            self._node, link, caller, budget, handle=self.handle, forget=self._served.discard
+        )
         self._served.add(served)
         return served
 
@@ -148,7 +158,9 @@ class _Gate:
         """This member knows each token that was revoked before this time."""
         self._renewing: asyncio.Task[bool] | None = None
         self._timer: asyncio.TimerHandle | None = None
-        node.observe_status(lambda _: self._review_all())
+        self._sweeping: asyncio.Task[None] | None = None
+        node.observe_status(self._on_status)
+        self._on_status(node.status())
 
     async def admit(self, token_id: str) -> Admission:
         """Look up a token. A member that is behind knows neither new nor revoked ones."""
@@ -171,6 +183,29 @@ class _Gate:
         if self._timer is None:
             self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
         return served
+
+    def _on_status(self, status: Status) -> None:
+        self._review_all()
+        is_leader = status.leader == status.node_id and status.problem is None
+        if is_leader and self._sweeping is None and isinstance(self._node.state, Coordination):
+            self._sweeping = asyncio.create_task(self._end_orphaned_leases(self._node.state))
+        elif not is_leader and self._sweeping is not None:
+            self._sweeping.cancel()
+            self._sweeping = None
+
+    async def _end_orphaned_leases(self, state: Coordination) -> None:
+        """End the leases of tokens that are no longer valid, with their keys, locks and claims.
+
+        A renewal during the grace period saves a lease, because this member's clock may be wrong.
+        """
+        while True:
+            commands = expire_leases(
+                state, lambda token: self._tokens.validity(token)[0] is not Verdict.ACCEPTED
+            )
+            await asyncio.sleep(_LEASE_GRACE if commands else _SWEEP_INTERVAL)
+            with suppress(RaftError):  # The next round finds them again.
+                for start in range(0, len(commands), _SWEEP_BATCH):
+                    await self._node.propose_many(commands[start : start + _SWEEP_BATCH])
 
     async def _confirm(self) -> bool:
         """Renew the lease. Return whether that has worked."""
@@ -224,6 +259,8 @@ class ServedClient:
         node: Node[Any, Any] | None,
         link: Link,
         caller: Caller,
+        budget: Budget,
+        *,
         handle: Handle,
         forget: Callable[[ServedClient], None],
     ) -> None:
@@ -232,6 +269,8 @@ class ServedClient:
         self._is_limited = not caller.rights.is_all
         self._node = node
         self._link = link
+        self._budget = budget
+        self._turns = asyncio.Lock()
         self._handle_request = handle
         self._is_closing = False
         self._until = inf
@@ -240,6 +279,7 @@ class ServedClient:
         self._port: ClientPort | None = None
         self._connection: NodeConnection | None = None
         self._queries: dict[int, asyncio.Task[None]] = {}
+        self._sending = asyncio.Lock()
         self._paging = asyncio.Lock()
         self._page_received = asyncio.Event()
 
@@ -294,6 +334,9 @@ class ServedClient:
         if monotonic() >= self._until:
             self.close(self._dismissal or "this member has to check the token again")
             return
+        if len(message) > _MAX_MESSAGE and self.caller.id:
+            self.close(f"a message has {len(message)} bytes, but the limit is {_MAX_MESSAGE}")
+            return
         try:
             self._handle(message)
         except msgspec.DecodeError as error:
@@ -319,9 +362,9 @@ class ServedClient:
                 if not self._is_limited or self._admit(self._port, request, batch):
                     self._port.propose(request, batch, state_version)
             case Ask() as ask if self._connection is not None:
-                self._start(ask.number, self._answer(self._connection, ask))
+                self._start(ask.number, len(data), self._answer(self._connection, ask))
             case Call(number, request):
-                self._start(number, self._respond(number, request))
+                self._start(number, len(data), self._respond(number, request))
             case Forget(number):
                 task = self._queries.get(number)
                 if task is not None:
@@ -343,51 +386,61 @@ class ServedClient:
             return False
         return True
 
-    def _start(self, number: int, work: Coroutine[Any, Any, None]) -> None:
+    def _start(self, number: int, size: int, work: Coroutine[Any, Any, None]) -> None:
         if (earlier := self._queries.pop(number, None)) is not None:
             earlier.cancel()  # Otherwise it would escape the limit, and outlive the link.
-        if len(self._queries) >= _MAX_QUERIES:
+        try:
+            reserved = self._budget.reserve(size)
+        except Overloaded as error:
             work.close()
-            self.send(_refuse(number, Overloaded("queries", _MAX_QUERIES)))
+            self.send(_refuse(number, error))
             return
         self._queries[number] = task = asyncio.create_task(work)
 
         def forget(_: object) -> None:
+            self._budget.release(reserved)
             if self._queries.get(number) is task:
                 del self._queries[number]
 
         task.add_done_callback(forget)
 
     async def _respond(self, number: int, data: bytes) -> None:
+        async def respond() -> bytes:
+            return encode(await self._handle_request(data, self._guard))
+
         try:
-            await self._send_answer(number, await self._handle_request(data, self._guard))
+            await self._send_answer(number, await self._budget.run(respond(), self._turns))
         except (RaftError, NodeError, TypeError, ValueError) as error:
             await self._send_when_possible(_refuse(number, error))
         if self._is_closing:
             self.close("this member stops")
 
     async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
-        try:
+        async def answer() -> bytes:
             query: Any = _decode_query(ask.query)
             if self._is_limited:
                 self._guard.check_query(query)
-            answer = await (connection.wait(query) if ask.wait else connection.query(query))
-            await self._send_answer(ask.number, answer)
+            return encode(await (connection.wait(query) if ask.wait else connection.query(query)))
+
+        try:
+            await self._send_answer(ask.number, await self._budget.run(answer(), self._turns))
         except (Stopped, StateFailed) as error:
             self.close(str(error))  # Another member can answer.
         except (RaftError, ValueError) as error:  # ValueError: also an unknown query
             await self._send_when_possible(_refuse(ask.number, error))
 
-    async def _send_answer(self, number: int, answer: object) -> None:
-        """Send an answer, which must never change. Large ones go in pages, one after the other."""
-        data = encode(answer)
-        if len(data) <= PAGE_BYTES:
-            await self._send_when_possible(Answered(number, data))
-            return
-        if self._paging.locked():
-            data = b""  # Many may wait. Unlike these bytes, they share the values of the state.
+    async def _send_answer(self, number: int, data: bytes) -> None:
+        self._budget.unsent_bytes += len(data)
+        try:
+            if len(data) <= PAGE_BYTES:
+                await self._send_when_possible(Answered(number, data))
+            else:
+                await self._send_pages(number, data)
+        finally:
+            self._budget.unsent_bytes -= len(data)
+
+    async def _send_pages(self, number: int, data: bytes) -> None:
         async with self._paging:
-            data = data or encode(answer)
             for start in range(0, len(data), PAGE_BYTES):
                 end = start + PAGE_BYTES
                 self._page_received.clear()
@@ -396,8 +449,9 @@ class ServedClient:
 
     async def _send_when_possible(self, answer: Answered | Page | Refused) -> None:
         message = encode(answer)
-        while not self._link.send(message):  # noqa: ASYNC110 - nothing reports it
-            await asyncio.sleep(_SECONDS_UNTIL_SENT_AGAIN)
+        async with self._sending:  # Only one of the waiting answers polls.
+            while not self._link.send(message):  # noqa: ASYNC110 - nothing reports it
+                await asyncio.sleep(POLL_INTERVAL)
 
     # --- what becomes of its proposals ------------------------------------------------------------
 

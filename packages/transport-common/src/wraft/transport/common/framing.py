@@ -192,6 +192,11 @@ class Assembler:
         # One growing array: a list would let tiny chunks take many times their size in memory.
         self._parts = bytearray()
 
+    @property
+    def size(self) -> int:
+        """Bytes of the incomplete message."""
+        return len(self._parts)
+
     def add(self, chunk: Chunk) -> bytes | None:
         """Add the next chunk. Return the message if this was its last one.
 

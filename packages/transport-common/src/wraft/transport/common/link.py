@@ -170,6 +170,11 @@ class Link:
         """Bytes that wait in the link and in the channel."""
         return self._queue.size + self._channel.buffered()
 
+    @property
+    def memory(self) -> int:
+        """Bytes that are buffered in both directions."""
+        return self.buffered + self._assembler.size
+
     # ------------------------------------------------------------------------------------- messages
 
     def send(self, payload: bytes) -> bool:

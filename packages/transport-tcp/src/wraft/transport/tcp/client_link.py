@@ -1,8 +1,10 @@
 """A link between a client and a member, at either end."""
 
 import asyncio
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from typing import Final, Protocol, TypeAlias
+from weakref import WeakValueDictionary
 
 import msgspec
 
@@ -10,11 +12,14 @@ from wraft.transport.common import LinkSettings, LossReason
 from wraft.transport.common.client_token import Admission, Verdict
 from wraft.transport.common.framing import FrameError, IncarnationFrame
 from wraft.transport.common.link import Link
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp.addresses import AddressBook, Addresses
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Claim, PeerInfo
 
 _MAX_CLIENTS: Final = 1024
+_MAX_BUFFERED: Final = 64 * 2**20
+"""Bytes that all connections of one token may buffer."""
 
 
 class ClientLink:
@@ -65,6 +70,11 @@ class ClientLink:
         connection.receive = self._link.receive
         connection.on_drained = self._link.on_drained
         self._link.on_opened()
+
+    @property
+    def memory(self) -> int:
+        """Bytes that are buffered in both directions."""
+        return self._link.memory
 
     def close(self, reason: str) -> None:
         """End the link, and tell the other end the reason. Idempotent."""
@@ -133,6 +143,8 @@ class ServedClients:
         self._settings = settings
         self._links: dict[TlsConnection, ClientLink] = {}
         self._checks: dict[TlsConnection, asyncio.Task[None]] = {}
+        self._shares: WeakValueDictionary[str, TimeShare] = WeakValueDictionary()
+        """The time for processing what each token sends."""
 
     def is_checking(self, connection: TlsConnection) -> bool:
         """Whether this connection has begun with a token. It gets no second try."""
@@ -161,6 +173,7 @@ class ServedClients:
             connection.send_control(answer)
             if verdict is Verdict.ACCEPTED:
                 connection.is_proved = True
+                connection.throttle(self._shares.setdefault(claim.hello.token, TimeShare()))
                 on_proved(connection)
                 self.add(connection, claim.hello.client, book.entries, claim.hello.token)
             else:
@@ -200,7 +213,10 @@ class ServedClients:
         )
         self._links[connection] = link
         if len(self._links) > _MAX_CLIENTS:
-            self._close(connection, f"this member has {_MAX_CLIENTS} clients already")
+            # The token with the most connections loses its newest, so it cannot lock others out.
+            counts = Counter(each.token for each in self._links.values())
+            newest = max(reversed(self._links), key=lambda each: counts[self._links[each].token])
+            self._evict(newest, f"this member has {_MAX_CLIENTS} clients already")
 
     def inform(self, book: dict[str, Addresses]) -> None:
         """Tell all clients new addresses of members."""
@@ -210,9 +226,14 @@ class ServedClients:
                 connection.send_control(info)
 
     def tick(self, now: float) -> None:
-        """End a round of all links."""
-        for link in tuple(self._links.values()):
-            link.tick(now)
+        """End a round of all links, and close the fullest ones of a token that buffers too much."""
+        buffered: Counter[str] = Counter()
+        for connection, link in sorted(self._links.items(), key=lambda item: item[1].memory):
+            buffered[link.token] += link.memory
+            if buffered[link.token] > _MAX_BUFFERED:
+                self._evict(connection, "the connections of this token buffer too much data")
+            else:
+                link.tick(now)
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """A connection ended, perhaps that of a client."""
@@ -233,6 +254,11 @@ class ServedClients:
 
     def _close(self, connection: TlsConnection, reason: str) -> None:
         self._links[connection].close(reason)
+
+    def _evict(self, connection: TlsConnection, reason: str) -> None:
+        """End a link, tell the program that serves it, and free its buffers immediately."""
+        self._links[connection].lose(reason)
+        connection.abort()
 
 
 def _encode(book: dict[str, Addresses]) -> bytes:

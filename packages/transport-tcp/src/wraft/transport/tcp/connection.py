@@ -13,6 +13,7 @@ from typing import Final, Protocol, cast
 
 from wraft.transport.common.framing import MAX_FRAME, FrameError
 from wraft.transport.common.link import LOW_THRESHOLD
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp.certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
 
@@ -21,6 +22,8 @@ CONNECT_TIMEOUT: Final = 10.0
 
 _MAX_UNPROVED: Final = 64 * 2**10
 """Bytes that the other end may send before it has proved the cluster key or a token."""
+_UNPROVED_OVERHEAD: Final = 256
+"""What each TLS record and each frame adds to that count. Thousands of tiny ones take long."""
 _TLS_RECORD: Final = 16_384
 _PREFIX: Final = LENGTH.size
 _NOT_SENT: Final = 128 * 2**10
@@ -104,6 +107,10 @@ class TlsConnection(asyncio.Protocol):
     def buffered(self) -> int:
         """Return the bytes that `transmit` has taken and the kernel has not."""
         return self._transport.get_write_buffer_size()
+
+    def throttle(self, share: TimeShare) -> None:
+        """From now on, process incoming data only within this share of the time."""
+        self._transport.set_protocol(_ThrottledReader(self, self._transport, share))
 
     def settle(self) -> None:
         """Say that the connection has a link that is ready."""
@@ -279,7 +286,11 @@ class TlsConnection(asyncio.Protocol):
         if self._rest:
             data = self._rest + data
         start, end = 0, len(data)
-        while end - start >= _PREFIX:
+        while True:
+            if not self.is_proved and not self._may_go_on(_UNPROVED_OVERHEAD):
+                raise FrameError(self.problem)
+            if end - start < _PREFIX:
+                break
             size: int = LENGTH.unpack_from(data, start)[0]
             is_control = size & CONTROL
             if is_control:
@@ -312,6 +323,46 @@ class TlsConnection(asyncio.Protocol):
         self.receive = _ignore
         self.on_drained = _do_nothing
         self.settle()
+
+
+class _ThrottledReader(asyncio.BufferedProtocol):
+    """Passes data to a connection in small pieces. While it pauses, TCP slows the sender down."""
+
+    def __init__(
+        self, connection: TlsConnection, transport: asyncio.Transport, share: TimeShare
+    ) -> None:
+        self._connection = connection
+        self._transport = transport
+        self._share = share
+        self._buffer = memoryview(bytearray(_TLS_RECORD))
+        self._paused: asyncio.Task[None] | None = None
+
+    def get_buffer(self, _size: int) -> memoryview:
+        return self._buffer
+
+    def buffer_updated(self, size: int) -> None:
+        if self._share.is_spent:
+            self._transport.pause_reading()
+            self._paused = asyncio.create_task(self._resume(size))
+        else:
+            self._process(size)
+
+    def resume_writing(self) -> None:
+        self._connection.resume_writing()
+
+    def connection_lost(self, error: Exception | None) -> None:
+        if self._paused is not None:
+            self._paused.cancel()
+        self._connection.connection_lost(error)
+
+    async def _resume(self, size: int) -> None:
+        await self._share.wait()
+        self._transport.resume_reading()
+        self._process(size)
+
+    def _process(self, size: int) -> None:
+        with self._share:
+            self._connection.data_received(bytes(self._buffer[:size]))
 
 
 def explain(error: OSError) -> str:
