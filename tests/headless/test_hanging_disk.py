@@ -68,7 +68,8 @@ def test_a_snapshot_waits_for_the_disk_and_sigterm_does_not(new_cluster: Cluster
     member.start_alone()
     member.run("put", "colour", "red")
     (member.directory / "hangs").touch()
-    assert "no snapshot was stored" in member.call("snapshot", "--timeout", "0.3").error
+    pending = member.call("snapshot", "--timeout", "0.3")
+    assert (pending.code, "no snapshot was stored" in pending.error) == (4, True)
     assert member.stop() == ExitCode.FAILED
     assert member.events("StopTimedOut")
 

@@ -57,6 +57,7 @@ def programs() -> Iterator[list[Program]]:
 
 
 SLEEP = ("sh", "-c", "echo $WRAFT_LOCK_TOKEN; exec sleep 1000")
+STUBBORN = 'trap "" TERM; echo started; sleep 20; echo survived'
 
 
 def lock(programs: list[Program], member: MemberProcess, *options: str) -> Program:
@@ -114,24 +115,51 @@ def test_a_signal_reaches_a_command_that_has_just_started(
 
 
 def test_a_lost_lock_ends_the_command(member: MemberProcess, programs: list[Program]) -> None:
-    holder = lock(programs, member, "--ttl", "1")
+    holder = lock(programs, member, "--ttl", "2")
     member.kill()
     code, error = holder.end()
     assert code == ExitCode.LOCK_LOST
-    assert "the lock backup is lost: sh is terminated" in error
+    assert "the lock backup could not be renewed: sh was ended" in error
 
 
-def test_a_lost_lock_also_ends_what_a_script_has_started(
-    member: MemberProcess, programs: list[Program]
+def test_a_script_and_its_children_end_before_the_next_holder_starts(
+    new_cluster: Cluster, member: MemberProcess, programs: list[Program], tmp_path: Path
 ) -> None:
-    child = "echo started; while kill -0 $PPID; do sleep 0.1; done; echo survived"
-    script = ("sh", "-c", f"sh -c '{child}'; echo done")
-    holder = Program("lock", "backup", "--data", member.directory, "--ttl", "1", "--", *script)
+    """The child survives SIGTERM, and has a file lock for as long as it runs."""
+    learner = new_cluster.member("b", "--target-size", "1")
+    learner.start()
+    learner.run("put", "key", "value")
+    file = tmp_path / "running"
+    child = f'exec 9>{file}; flock 9; trap "echo warned" TERM; echo started; '
+    script = ("sh", "-c", f"sh -c '{child} for i in $(seq 200); do sleep 0.1; done'; echo done")
+    holder = Program("lock", "backup", "--data", learner.directory, "--ttl", "4", "--", *script)
     programs.append(holder)
     assert holder.line() == "started\n"
-    member.kill()
-    assert holder.line() == ""
+    learner.kill()
+    is_alone = ("flock", "--nonblock", file, "true")
+    assert wraft("lock", "backup", "--data", member.directory, "--", *is_alone).code == 0
+    assert holder.line() == "warned\n"
     assert holder.end()[0] == ExitCode.LOCK_LOST
+
+
+def test_after_a_signal_the_lock_is_held_while_the_children_of_a_script_clean_up(
+    member: MemberProcess, programs: list[Program], tmp_path: Path
+) -> None:
+    job, done = tmp_path / "job.sh", tmp_path / "done"
+    job.write_text(
+        f"trap 'echo cleaning up; until [ -e {done} ]; do sleep 0.1; done; exit' TERM\n"
+        "echo started; while true; do sleep 0.1; done\n"
+    )
+    script = ("sh", "-c", f"sh {job}; sleep 60")
+    holder = Program("lock", "backup", "--data", member.directory, "--ttl", "100", "--", *script)
+    programs.append(holder)
+    assert holder.line() == "started\n"
+    holder.process.terminate()
+    assert holder.line() == "cleaning up\n"
+    second = member.call("lock backup --wait 0.5 true")
+    done.touch()
+    assert second.code == ExitCode.LOCK_HELD
+    assert holder.end()[0] == 128 + signal.SIGTERM
 
 
 def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: MemberProcess) -> None:
@@ -169,7 +197,10 @@ def test_a_killed_program_takes_its_command_with_it(
     member: MemberProcess, programs: list[Program]
 ) -> None:
     """Nobody would renew its lock."""
-    holder = lock(programs, member)
+    script = ("sh", "-c", f"sh -c '{STUBBORN}'; echo done")
+    holder = Program("lock", "backup", "--data", member.directory, "--", *script)
+    programs.append(holder)
+    assert holder.line() == "started\n"
     holder.process.kill()
     assert holder.process.stdout is not None
     assert holder.process.stdout.read() == ""  # The command had the other end of the pipe.

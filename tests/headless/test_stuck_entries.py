@@ -15,6 +15,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
+from wraft.node.errors import ExitCode
 
 pytestmark = [pytest.mark.slow, only_tcp]
 
@@ -150,7 +151,7 @@ def test_a_command_that_kills_its_leader_and_then_each_next_one_is_skipped(
 def test_a_command_that_recurses_is_skipped_after_restarts(
     new_cluster: Cluster, members: list[MemberProcess]
 ) -> None:
-    assert members[0].call("propose", '"recurse"').code != 0
+    assert members[0].call("propose", '"recurse"').code == ExitCode.OUTCOME_UNKNOWN
     new_cluster.kill()
     for member in members:
         member.start_without_waiting()

@@ -12,6 +12,7 @@ import pytest
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.node.client.command_connection import call_member
+from wraft.node.errors import ExitCode
 from wraft.node.member.requests import Propose
 from wraft.node.service.control_socket import LocalConnector
 
@@ -86,7 +87,7 @@ def test_no_write_fails_while_all_servers_are_updated(
             member.run("wait")
             if member is not members[-1]:
                 refused = member.call("propose", take_back)
-                assert refused.code == 1
+                assert refused.code == ExitCode.OUTCOME_UNKNOWN
                 assert (
                     "needs version 2 of the state, but the cluster uses version 1" in refused.error
                 )

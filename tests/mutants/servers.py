@@ -460,10 +460,17 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "the children of a script outlive its lock",
-        "test_a_lost_lock_also_ends_what_a_script_has_started",
+        "test_a_script_and_its_children_end_before_the_next_holder_starts",
         "node/cli/lock.py",
         "os.killpg(",
         "os.kill(",
+    ),
+    Mutant(
+        "the children of a script outlive a killed `wraft lock`",
+        "test_a_killed_program_takes_its_command_with_it",
+        "node/cli/lock.py",
+        "-os.getpid() if has_group",
+        "os.getpid() if has_group",
     ),
     # Introducers, brokers and clones
     Mutant(

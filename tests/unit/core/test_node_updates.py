@@ -14,6 +14,7 @@ from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
+    OutcomeUnknown,
     StateFailed,
 )
 from wraft.core.interfaces import State
@@ -198,7 +199,7 @@ async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: s
 async def test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_apply_it() -> None:
     async with running(Old) as cluster:
         await cluster.nodes[A].propose(Add(1))
-        with pytest.raises(StateFailed, match="no member can apply the log"):
+        with pytest.raises(OutcomeUnknown, match="no member can apply the log"):
             await cluster.nodes[B].propose(Add(ENDLESS))
         await cluster.start(C, New())
         assert await cluster.nodes[C].propose(Add(2)) == 3

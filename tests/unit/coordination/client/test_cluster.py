@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from unittest.mock import AsyncMock
 
 import pytest
 
 from tests.unit.coordination.client.members import alone, three
 from wraft.coordination import Compacted, Conflict, Entry
 from wraft.coordination.state import store
-from wraft.core import Stopped
+from wraft.coordination.state.commands import MAX_DELETED
+from wraft.core import NoLeader, OutcomeUnknown, Stopped
 
 
 async def take(events: AsyncIterator[Entry], count: int) -> list[tuple[str, str | None]]:
@@ -101,3 +103,15 @@ async def test_a_watch_misses_nothing_while_others_write(monkeypatch: pytest.Mon
             await cluster.put("other", "1")
         await cluster.put("a", "1")
         assert await following == [("a", "1")]
+
+
+async def test_a_prefix_that_is_deleted_in_part_is_an_unknown_outcome(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with alone() as cluster:
+        propose = AsyncMock(side_effect=[NoLeader(""), MAX_DELETED, NoLeader("")])
+        monkeypatch.setattr(cluster._connection, "propose", propose)
+        with pytest.raises(NoLeader):
+            await cluster.delete_prefix("jobs/")
+        with pytest.raises(OutcomeUnknown, match="1000 keys were deleted"):
+            await cluster.delete_prefix("jobs/")

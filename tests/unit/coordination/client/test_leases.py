@@ -103,3 +103,22 @@ async def test_one_lock_object_is_for_one_task() -> None:
             await lock.acquire()
         await lock.release()
         await lock.acquire()
+
+
+async def test_a_slow_renewal_does_not_delay_the_next_one() -> None:
+    class SlowOnce(NodeConnection):
+        delay = 5.0
+
+        async def propose(self, command: Command, /) -> int:
+            if isinstance(command, Renew):
+                delay, self.delay = self.delay, 0.0
+                await asyncio.sleep(delay)
+            return await super().propose(command)
+
+    async with member() as node:
+        async with Cluster(SlowOnce(node), ttl=9.0).lock("lock") as lock:
+            await asyncio.sleep(7.5)
+            assert lock.seconds_left == pytest.approx(1.5, abs=0.1)
+            await asyncio.sleep(1.0)
+            assert lock.seconds_left == pytest.approx(8.5, abs=0.1)
+        assert lock.seconds_left == 0

@@ -9,7 +9,7 @@ from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived
 from wraft.core.consensus.log import Snapshot, prepare_snapshot
-from wraft.core.errors import StateFailed
+from wraft.core.errors import OutcomeUnknown, StateFailed
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import SKIPPED, Entry
 from wraft.core.wire.codec import decode_header
@@ -114,7 +114,7 @@ def test_proposals_end_if_no_voter_can_apply_the_log() -> None:
     assert answers == []
     rig.driver.put(HeaderReceived("c", Header(can_apply=False)))
     (answer,) = answers
-    assert isinstance(answer, StateFailed)
+    assert isinstance(answer, OutcomeUnknown)
     assert "no member can apply the log" in str(answer)
 
 

@@ -173,7 +173,10 @@ def test_a_failed_transfer_says_why() -> None:
     refused = Client().transfer("c", "a")
     refused.reply(1, REFUSED, "not a voter")
     refused.expect_error(OperationRefused, "not a voter")
-    Client().transfer("c", "a").expect_error(OperationRefused, "a is still the leader")
+    busy = Client().transfer("c", "a")
+    busy.reply(1, TRY_AGAIN, "another transfer runs")
+    busy.expect_error(OperationRefused, "another transfer runs")
+    Client().transfer("c", "a").expect_error(OutcomeUnknown, "a is still the leader")
     Client().transfer("c", None).expect_error(NoLeader)
 
 

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -144,3 +145,12 @@ def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
     printed = "".join(capsys.readouterr())
     assert printed
     assert KEY[:16] not in printed
+
+
+@pytest.mark.parametrize("error", [BrokenPipeError(), UnicodeEncodeError("ascii", "é", 0, 1, "")])
+def test_a_write_whose_result_cannot_be_printed_does_not_claim_that_nothing_changed(
+    monkeypatch: pytest.MonkeyPatch, error: Exception
+) -> None:
+    monkeypatch.setattr("wraft.node.cli.state.call_member", Mock(return_value=b"1"))
+    monkeypatch.setattr("wraft.node.cli.state.write_json", Mock(side_effect=error))
+    assert main(["propose", "1", "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from time import monotonic
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -16,7 +17,7 @@ from tests.unit.node.client.test_cluster_identity import member_at
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
-from wraft.core import InvalidConfig, OperationRefused, Stopped
+from wraft.core import InvalidConfig, NoLeader, OperationRefused, OutcomeUnknown, Stopped
 from wraft.core.journal.forcing import restore_backup
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, Rights, testing
@@ -235,6 +236,16 @@ async def test_revoking_all_also_ends_the_tokens_that_are_made_meanwhile(
         listed = await member.tokens.list()
         assert [one.state for one in listed] == ["revoked", "revoked"]
         assert revoked == tuple(one.id for one in listed)
+
+
+async def test_revoking_all_does_not_hide_its_changes_behind_a_later_error(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with cluster() as members:
+        all_tokens = members.members[0].tokens
+        monkeypatch.setattr(all_tokens, "catch_up", AsyncMock(side_effect=[None, NoLeader("")]))
+        with pytest.raises(OutcomeUnknown, match="tokens were revoked"):
+            await all_tokens.revoke_all()
 
 
 async def test_a_record_that_is_no_token_does_not_keep_others_from_ending() -> None:

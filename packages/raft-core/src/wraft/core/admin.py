@@ -241,6 +241,7 @@ class Admin:
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises OperationRefused: ``to`` is not a voter, not connected or too slow
         :raises NoLeader: no leader was found in time
+        :raises OutcomeUnknown: no answer in time; the transfer may still happen
         :raises Stopped: this member does not run
         :raises InvalidConfig: ``to`` is not an id
         """

@@ -115,7 +115,7 @@ class OperationRefused(RaftError):
 
 
 class ClusterVersionTooLow(RaftError):
-    """Some members could not apply this command, so it was not proposed. Update them first.
+    """Some members could not apply this command, so the leader has refused it. Update them first.
 
     ``needed`` is the version of the state that the command needs, ``version`` the one that the
     cluster uses, and ``members`` are those that support only an older one than needed, with the
@@ -152,7 +152,7 @@ class StateFailed(RaftError):
     stores entries, votes and takes proposals, but answers no reads. Read at another member, and
     restart this one with the newest program: it continues where it stopped.
 
-    If no member can apply the log, proposals end with this error as well. They may be applied
+    If no member can apply the log, proposals end with ``OutcomeUnknown``. They may be applied
     later, unless an operator skips their entry: see ``docs/how_to/skip_an_entry.md``.
     """
 

@@ -255,13 +255,11 @@ class Node(Generic[Command, Result]):
 
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader was found in time; the command is not applied
-        :raises OutcomeUnknown: no answer in time, or this member stopped first; the command may be
-            applied already, later or never
+        :raises OutcomeUnknown: no answer in time, this member stopped first, or no member can apply
+            the log; the command may be applied already, later or never
         :raises Refused: the State has refused the command, and is as before
         :raises CommandFailed: ``apply`` raised an exception, on every member
         :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
-        :raises StateFailed: no member can apply the log, perhaps because of this command. It
-            may be applied later
         :raises Overloaded: too much is pending; nothing was proposed
         :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
         :raises TypeError: ``apply`` does not take this command; nothing was proposed

@@ -67,12 +67,12 @@ class ExitCode(IntEnum):
 
     DONE = 0
     FAILED = 1
-    """Refused or failed. Nothing was changed."""
+    """Refused or failed. Nothing was changed, except by an `apply` that then raised an error."""
     USAGE = 2
     NOT_RUNNING = 3
     """No member runs in this data directory, or is reached at this address."""
     OUTCOME_UNKNOWN = 4
-    """The command may have been applied, may be applied later, or never."""
+    """The command may have been applied, in whole or in part, may be applied later, or never."""
     NO_LEADER = 5
     """There was no leader in time. Nothing was changed: try again."""
     REMOVED = 6
@@ -93,6 +93,7 @@ class ExitCode(IntEnum):
 _OF_ERRORS = (
     (errors.OutcomeUnknown, ExitCode.OUTCOME_UNKNOWN),
     (errors.StorageFailed, ExitCode.OUTCOME_UNKNOWN),
+    (errors.ClusterVersionTooLow, ExitCode.OUTCOME_UNKNOWN),  # An earlier attempt may be in flight.
     (errors.NoLeader, ExitCode.NO_LEADER),
     (errors.Removed, ExitCode.REMOVED),
     (errors.Superseded, ExitCode.SUPERSEDED),

@@ -54,6 +54,15 @@ class Claim(ABC, Generic[T]):
         """
         return self._lease is not None and self._lease.is_alive
 
+    @property
+    def seconds_left(self) -> float:
+        """How long this program keeps it if every further renewal fails; 0 if it is not held.
+
+        While renewals succeed, this stays at about two thirds of the `ttl` or more. Work that needs
+        time to stop can watch it, because a block is cancelled only when no time is left.
+        """
+        return 0.0 if self._lease is None else self._lease.seconds_left
+
     async def _acquire(self) -> T:
         """Wait until this claim has what it wants.
 

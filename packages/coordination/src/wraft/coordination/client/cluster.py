@@ -101,12 +101,18 @@ class Cluster:
     async def delete_prefix(self, prefix: str) -> int:
         """Delete all keys that begin with `prefix`. Return how many there were.
 
-        It deletes 1,000 at a time, in their order, so that other calls need not wait. After an
-        error some may remain: call it again.
+        It deletes 1,000 at a time, in their order, so that other calls need not wait.
+
+        :raises OutcomeUnknown: some keys may be deleted and others remain; call it again
         """
         total, deleted = 0, MAX_DELETED
         while deleted == MAX_DELETED:
-            deleted = await self._connection.propose(DeletePrefix(prefix))
+            try:
+                deleted = await self._connection.propose(DeletePrefix(prefix))
+            except RaftError as error:
+                if not total:
+                    raise
+                raise OutcomeUnknown(f"{total} keys were deleted, but more may remain") from error
             total += deleted
         return total
 

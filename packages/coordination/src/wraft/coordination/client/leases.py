@@ -128,6 +128,11 @@ class RenewedLease:
         """
         return not self._lost and self._clock() < self._end and self._process == os.getpid()
 
+    @property
+    def seconds_left(self) -> float:
+        """How long the lease lasts at least, without another renewal."""
+        return max(0.0, self._end - self._clock()) if self.is_alive else 0.0
+
     def add_user(self, user: object, on_lost: Callable[[], None]) -> None:
         """Renew the lease at least until `remove_user`. `on_lost` is called if that fails."""
         self._users[user] = on_lost
@@ -187,7 +192,8 @@ class RenewedLease:
                     except Exception:  # noqa: BLE001 - the users must learn it if the lease ends
                         pause = self._ttl / 10
                         continue
-                    pause = interval
+                    # A slow renewal must not shorten the time that is left for the next one.
+                    pause = started + self._ttl / _RENEWALS - self._clock()
                     self.was_renewed = True
                     self._end = started + self._ttl
                     limit.reschedule(self._end)

@@ -816,7 +816,7 @@ class Driver:
         raft = self.raft
         if len(self._proposals) and outdated_members(raft) >= raft.configuration.all_voters:
             reason = f"no member can apply the log, so this command may be applied later: {problem}"
-            self._proposals.fail_all(lambda: StateFailed(reason))
+            self._proposals.fail_all(lambda: OutcomeUnknown(reason))
 
     def _on_written(
         self, write_id: WriteId, snapshot_index: Index, error: Exception | None

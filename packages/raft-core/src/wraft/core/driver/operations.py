@@ -229,7 +229,10 @@ def _timeout_error(item: _Pending) -> RaftError:
     if item.change is None:
         if item.leader_before is None:
             return NoLeader("no leader was found in time: there was no leadership to transfer")
-        return OperationRefused(item.reason or f"{item.leader_before} is still the leader")
+        reason = item.reason or f"{item.leader_before} is still the leader"
+        if item.unanswered:
+            return OutcomeUnknown(f"{reason}, but the transfer may still happen")
+        return OperationRefused(reason)
     if item.unanswered:
         return OutcomeUnknown(
             "no answer in time: the members may be changed already, later or never"

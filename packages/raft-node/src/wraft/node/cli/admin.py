@@ -49,7 +49,7 @@ def add_init_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
-@subcommand("init", add_init_arguments)
+@subcommand("init", add_init_arguments, writes=True)
 def init(options: argparse.Namespace) -> ExitCode:
     """Ask a member to found the cluster."""
     cluster = _found(find_member(options, takes_token=False), options.timeout, alone=options.alone)
@@ -106,7 +106,7 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
-@subcommand("members", add_members_arguments)
+@subcommand("members", add_members_arguments, writes=True)
 def members(options: argparse.Namespace) -> ExitCode:
     """List the members, or change them."""
     member = find_member(options)
@@ -154,14 +154,14 @@ def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
     add_request_options(parser)
 
 
-@subcommand("transfer", add_transfer_arguments)
+@subcommand("transfer", add_transfer_arguments, writes=True)
 def transfer(options: argparse.Namespace) -> ExitCode:
     """Make another voter the leader."""
     leader = call_member(find_member(options), Transfer(options.timeout, options.to))
     return write_result(options, f"{leader} is the leader now.", leader=leader)
 
 
-@subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT))
+@subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT), writes=True)
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal by a snapshot."""
     index = call_member(find_member(options), TakeSnapshot(options.timeout))

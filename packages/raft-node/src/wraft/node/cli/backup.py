@@ -66,7 +66,7 @@ def backup(options: argparse.Namespace) -> ExitCode:
     return write_result(options, text, cluster=saved.cluster, created=saved.created)
 
 
-@subcommand("restore", add_restore_arguments)
+@subcommand("restore", add_restore_arguments, writes=True)
 def restore(options: argparse.Namespace) -> ExitCode:
     """Create the data directory of a new cluster's first member."""
     path = data_directory(options)

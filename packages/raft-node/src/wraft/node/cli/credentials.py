@@ -139,7 +139,7 @@ def _duration(text: str) -> float:
     return float(int(match[1]) * _UNITS[match[2]])
 
 
-@subcommand("token", add_token_arguments)
+@subcommand("token", add_token_arguments, writes=True)
 def token(options: argparse.Namespace) -> ExitCode:
     """Ask a member to create, list or revoke tokens."""
     if options.action == "create":

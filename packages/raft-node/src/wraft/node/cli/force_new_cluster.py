@@ -78,7 +78,7 @@ def add_alone_option(parser: argparse.ArgumentParser) -> None:
     )
 
 
-@subcommand("force-new-cluster", add_arguments)
+@subcommand("force-new-cluster", add_arguments, writes=True)
 def run(options: argparse.Namespace) -> ExitCode:
     """Describe the survivor, ask for confirmation, and make it the only voter."""
     with stopped_member(data_directory(options)) as member:

@@ -4,25 +4,28 @@ from __future__ import annotations
 
 import argparse
 import asyncio
-import ctypes
 import os
 import signal
+import subprocess
 import sys
-from collections.abc import Callable, Sequence
-from contextlib import suppress
-from functools import partial
-from typing import Any, Final
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from typing import IO, Final, cast
 
-from wraft.coordination import Cluster, LockLost
+from wraft.coordination import Cluster, Lock, LockLost
 from wraft.core import NoLeader, OutcomeUnknown
 from wraft.node.cli.subcommand import add_request_options, make_client, seconds, subcommand
 from wraft.node.errors import ExitCode, RequestFailed
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
-_GRACE: Final = 10.0
-"""Seconds that the command has to end after SIGTERM."""
+_TERMINATE_AT: Final = 0.25
+"""The command gets SIGTERM when only this fraction of the lease is left."""
+_KILL_AT: Final = 0.05
+"""The same for SIGKILL. The rest allows for late timers, and for clocks of different speeds."""
+_POLL_INTERVAL: Final = 0.01
 _PASSED_ON: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
-_PR_SET_PDEATHSIG: Final = 1
+_WATCHDOG: Final = 'read -r target || exit; read -r _; kill -s KILL -- "$target"'
+"""Reads a process id, and kills that process when its input ends."""
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -45,17 +48,20 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--ttl",
         type=seconds,
-        default=10.0,
+        default=15.0,
         metavar="SECONDS",
         help="others get the lock after this time if this machine is cut off. The command gets "
-        "SIGTERM before; without a terminal, so do the processes that it has started "
-        "(default: %(default)g)",
+        "SIGTERM after 75%% of it and SIGKILL after 95%% (default: %(default)g)",
     )
     add_request_options(parser)
     parser.epilog = (
         "For a cron job that only one of several machines shall run: `wraft lock backup --data "
         "DIR --wait 0 -- sh -c './backup.sh; sleep 60'`. The others end with exit code 20. Without "
-        "the `sleep`, a machine whose clock is behind could run a short job again."
+        "the `sleep`, a machine whose clock is behind could run a short job again. Without a "
+        "terminal, signals go to the command's whole process group; `setsid` and `timeout` without "
+        "--foreground leave that group. If `wraft lock` is killed, so is the command. If it or its "
+        "machine is paused, or its token is revoked, the command can overlap with the next holder: "
+        f"pass {TOKEN_VARIABLE} to the resource, and let that refuse older tokens."
     )
 
 
@@ -94,7 +100,7 @@ async def _run_with_lock(options: argparse.Namespace) -> int:
             lock = cluster.lock(options.name, wait=wait != 0)
             async with asyncio.timeout(wait or None) as limit, lock:
                 limit.reschedule(None)
-                return await _run_command(options.name, options.command_line, lock.token)
+                return await _run_command(lock, options.command_line, options.ttl)
 
         try:
             if options.wait:  # An election that outlasts the wait must not look like a holder.
@@ -112,19 +118,19 @@ async def _run_with_lock(options: argparse.Namespace) -> int:
             return ExitCode.LOCK_LOST
 
 
-async def _run_command(name: str, command: Sequence[str], token: int) -> int:
-    """Run a command until it ends. If this is cancelled, terminate it."""
+async def _run_command(lock: Lock, command: Sequence[str], ttl: float) -> int:  # noqa: C901 - one life cycle
+    """Run a command until it ends, and end it before another program can get the lock."""
     # In a group of its own, signals also reach what a script has started. But such a group could
     # not read from a terminal.
     has_group = not _has_terminal()
     loop = asyncio.get_running_loop()
     # The command runs before this call has its process. A cancellation would mean a lost lock.
     process: asyncio.subprocess.Process | None = None
-    early: list[signal.Signals] = []
+    signals: list[signal.Signals] = []
 
     def send(number: signal.Signals) -> None:
+        signals.append(number)
         if process is None:
-            early.append(number)
             return
         with suppress(ProcessLookupError, PermissionError):
             if has_group:
@@ -134,38 +140,52 @@ async def _run_command(name: str, command: Sequence[str], token: int) -> int:
 
     # Not yet the others: the command inherits that they are ignored, as under `nohup`.
     loop.add_signal_handler(signal.SIGTERM, send, signal.SIGTERM)
-    try:
-        process = await asyncio.create_subprocess_exec(
-            *command,
-            env={**os.environ, TOKEN_VARIABLE: str(token)},
-            preexec_fn=_make_end_with_parent(),
-            process_group=0 if has_group else None,
-        )
-    except OSError as error:
-        _say(f"{command[0]}: {error.strerror}")
-        return 127 if isinstance(error, FileNotFoundError) else 126
-
-    for number in _PASSED_ON:
-        loop.add_signal_handler(number, send, number)
-    for number in early:
-        send(number)
-    try:
-        code = await process.wait()
-    except asyncio.CancelledError:
-        _say(f"the lock {name} is lost: {command[0]} is terminated")
-        send(signal.SIGTERM)
+    with _watchdog(has_group=has_group) as register:
         try:
-            async with asyncio.timeout(_GRACE):
-                await process.wait()
-        except TimeoutError:
-            send(signal.SIGKILL)
-            await process.wait()
-        raise
-    finally:
-        # The exit code is known now. No signal shall replace it while the lock is given back.
+            process = await asyncio.create_subprocess_exec(
+                *command,
+                env={**os.environ, TOKEN_VARIABLE: str(lock.token)},
+                preexec_fn=register,
+                process_group=0 if has_group else None,
+            )
+        except OSError as error:
+            _say(f"{command[0]}: {error.strerror}")
+            return 127 if isinstance(error, FileNotFoundError) else 126
+
         for number in _PASSED_ON:
-            loop.add_signal_handler(number, lambda: None)
+            loop.add_signal_handler(number, send, number)
+        if signals:
+            send(signal.SIGTERM)
+        ended = asyncio.create_task(process.wait())
+        try:
+            while not ended.done() and (left := lock.seconds_left - _TERMINATE_AT * ttl) > 0:
+                await asyncio.wait([ended], timeout=left)
+            if is_lost := not ended.done():
+                send(signal.SIGTERM)
+            if signals:  # A shell ends immediately, while its children may still clean up.
+                grace = min(lock.seconds_left, _TERMINATE_AT * ttl) - _KILL_AT * ttl
+                await _wait_until_gone(-process.pid if has_group else process.pid, grace)
+        finally:
+            # After a cancellation the lock is already gone, so there is no grace period.
+            if signals or not ended.done():
+                send(signal.SIGKILL)
+            # The exit code is known now. No signal shall replace it while the lock is given back.
+            for number in _PASSED_ON:
+                loop.add_signal_handler(number, lambda: None)
+            code = await ended
+    if is_lost:
+        raise LockLost(f"the lock {lock.name} could not be renewed: {command[0]} was ended", lock)
     return 128 - code if code < 0 else code
+
+
+async def _wait_until_gone(target: int, seconds: float) -> None:
+    """Wait at most so long for the end of a process, or with a negative id of its group."""
+    with suppress(TimeoutError, ProcessLookupError):
+        async with asyncio.timeout(seconds):
+            while True:
+                with suppress(PermissionError):
+                    os.kill(target, 0)
+                await asyncio.sleep(_POLL_INTERVAL)
 
 
 def _has_terminal() -> bool:
@@ -176,11 +196,19 @@ def _has_terminal() -> bool:
     return True
 
 
-def _make_end_with_parent() -> Callable[[], Any] | None:
-    """Return what lets the command end if this program is killed, and cannot renew the lock."""
-    if sys.platform != "linux":
-        return None
-    return partial(ctypes.CDLL(None).prctl, _PR_SET_PDEATHSIG, signal.SIGTERM)
+@contextmanager
+def _watchdog(*, has_group: bool) -> Iterator[Callable[[], object]]:
+    """Kill the command if this program dies in the block, because nobody would renew its lock.
+
+    The command's process calls the yielded function before `exec`, so it never runs unwatched.
+    """
+    shell = ("/bin/sh", "-c", _WATCHDOG)
+    with subprocess.Popen(shell, stdin=subprocess.PIPE, start_new_session=True) as watchdog:  # noqa: S603 - a constant script
+        pipe = cast("IO[bytes]", watchdog.stdin).fileno()
+        try:
+            yield lambda: os.write(pipe, b"%d\n" % (-os.getpid() if has_group else os.getpid()))
+        finally:
+            watchdog.kill()
 
 
 def _say(message: str) -> None:

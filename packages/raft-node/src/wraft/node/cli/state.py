@@ -38,7 +38,7 @@ def add_state_arguments(parser: argparse.ArgumentParser) -> None:
     add_request_options(parser)
 
 
-@subcommand("propose", add_propose_arguments)
+@subcommand("propose", add_propose_arguments, writes=True)
 def propose(options: argparse.Namespace) -> ExitCode:
     """Replicate a command, and print what the state's `apply` returned."""
     text = sys.stdin.read() if options.command_json == "-" else options.command_json

@@ -48,9 +48,14 @@ class InvalidArgument(NodeError):
     """An argument is missing or invalid."""
 
 
-def subcommand(name: str, add_arguments: AddArguments) -> Callable[[Run], Subcommand]:
-    """Make a `Subcommand` of a function that takes the parsed options and returns the exit code."""
-    return partial(Subcommand, name, add_arguments)
+def subcommand(
+    name: str, add_arguments: AddArguments, *, writes: bool = False
+) -> Callable[[Run], Subcommand]:
+    """Make a `Subcommand` of a function that takes the parsed options and returns the exit code.
+
+    :param writes: it changes the cluster, so an unexpected error leaves its outcome unknown
+    """
+    return partial(Subcommand, name, add_arguments, writes=writes)
 
 
 class _Parser(argparse.ArgumentParser):
@@ -63,10 +68,11 @@ class _Parser(argparse.ArgumentParser):
 class Subcommand:
     """One of `wraft.cli.COMMANDS`."""
 
-    def __init__(self, name: str, add_arguments: AddArguments, run: Run) -> None:
+    def __init__(self, name: str, add_arguments: AddArguments, run: Run, *, writes: bool) -> None:
         self._name = name
         self._add_arguments = add_arguments
         self._run = run
+        self._writes = writes
 
     def parser(self) -> argparse.ArgumentParser:
         """Make the parser of its arguments."""
@@ -89,14 +95,17 @@ class Subcommand:
             return self._run(options)
         except (InvalidArgument, InvalidConfig) as error:
             return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
-        except UnicodeEncodeError as error:
-            if error.encoding != "utf-8":  # of the terminal, perhaps after a change
-                raise
-            message = "an argument is not valid UTF-8: encode binary data, for example with base64"
-            return _fail(ExitCode.USAGE, InvalidArgument(message), message, as_json=as_json)
         except (NodeError, RaftError, CoordinationError) as error:
             return _fail(exit_code_of(error), error, str(error), as_json=as_json)
-        except OSError as error:  # of the network: files have errors of their own
+        except Exception as error:
+            if isinstance(error, UnicodeEncodeError) and error.encoding == "utf-8":
+                text = "an argument is not valid UTF-8: encode binary data, for example with base64"
+                return _fail(ExitCode.USAGE, InvalidArgument(text), text, as_json=as_json)
+            if self._writes:  # For example, the result cannot be printed.
+                text = f"{error!r}: the command may have been applied"
+                return _fail(ExitCode.OUTCOME_UNKNOWN, error, text, as_json=as_json)
+            if not isinstance(error, OSError):  # of the network: files have errors of their own
+                raise
             return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
         except KeyboardInterrupt:
             return 130

@@ -85,7 +85,7 @@ def add_watch_arguments(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(timeout=REQUEST_TIMEOUT)
 
 
-@subcommand("put", add_put_arguments)
+@subcommand("put", add_put_arguments, writes=True)
 def put(options: argparse.Namespace) -> ExitCode:
     """Set a key."""
 
@@ -132,7 +132,7 @@ async def _read(options: argparse.Namespace, query: Query[T]) -> T:
             ) from None
 
 
-@subcommand("delete", add_delete_arguments)
+@subcommand("delete", add_delete_arguments, writes=True)
 def delete(options: argparse.Namespace) -> ExitCode:
     """Delete a key. Succeeds if there is none."""
     if options.prefix and not options.key:

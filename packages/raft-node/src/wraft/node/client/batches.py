@@ -48,6 +48,13 @@ class Batches:
         self._flush_handle: asyncio.Handle | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = inf
+        self.answers = 0
+        """Counts the batches that were applied."""
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether a proposal is pending."""
+        return len(self._proposals) > 0
 
     async def propose(
         self,
@@ -109,6 +116,7 @@ class Batches:
 
     def on_applied(self, applied: Applied) -> None:
         """Results have come."""
+        self.answers += 1
         self._proposed_at = max(self._proposed_at, applied.proposed_at)
         again = self._proposals.on_applied(
             applied.request, applied.outcomes, applied.attempt, self._proposed_at
@@ -161,7 +169,7 @@ class Batches:
     async def wait_until_idle(self) -> None:
         """Wait until everything that was proposed has an outcome, or no member is connected."""
         await asyncio.sleep(0)  # Tasks that were just made may propose something.
-        while self._has_leader and len(self._proposals):  # noqa: ASYNC110 - rare and short
+        while self._has_leader and self.is_waiting:  # noqa: ASYNC110 - rare and short
             await asyncio.sleep(0.005)
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:

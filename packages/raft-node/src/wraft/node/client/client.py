@@ -21,7 +21,7 @@ from typing import Any, Final, Protocol, Self, TypeVar, get_type_hints
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination.remote import Access, Command, Query, with_owner
+from wraft.coordination.remote import Access, Command, GetRevision, Query, with_owner
 from wraft.core import (
     MsgpackDecoder,
     NoLeader,
@@ -64,6 +64,11 @@ doubles from the first value to the second while no member has a leader."""
 _SECONDS_OF_SILENCE: Final = 1.5
 """After this time without a frame the client tries another member. A member answers pings whatever
 its disk does, and each part of a large answer counts."""
+_CHECK_INTERVAL: Final = 0.5
+"""Seconds without an answer to any call after which the client tests its member with a read."""
+_CHECK_TIMEOUT: Final = (1.5, 12.0)
+"""The least and the most seconds that this read may take. The timeout grows in a slow cluster,
+where reconnecting would only add to the load."""
 
 _log = logging.getLogger("wraft.node")
 
@@ -78,8 +83,8 @@ class Client:
     again in each forked process. With `with client`, it connects and disconnects there.
 
     It is connected to one member at a time. If that one ends, is silent for about 2 seconds, has
-    no leader or does not keep up, it continues with another one, whose address it has learned. Each
-    command is applied once, also then.
+    no leader, cannot reach it or does not keep up, it continues with another one, whose address it
+    has learned. Each command is still applied only once.
 
     It stays with the cluster that it reaches first, or with one that is forced from that later. It
     logs an error for a member of any other cluster, and leaves it. If it finds no other member,
@@ -102,7 +107,7 @@ class Client:
     _own_thread: LoopThread | None = None
     _thread: NodeThread
     _running: asyncio.Task[None] | None = None
-    _leaving: asyncio.TimerHandle | None = None
+    _leaving: asyncio.TimerHandle | asyncio.Task[None] | None = None
     _process = 0
     """The process in which this client has connected. Another one inherits no thread of it."""
     _is_stopped = True
@@ -112,6 +117,7 @@ class Client:
     _access: Access | None = None
     """None: this client has all rights."""
     _patience = _SECONDS_WITHOUT_LEADER[0]
+    _check_timeout = _CHECK_TIMEOUT[0]
     _cluster = ("", 0)
     """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
     _refusal = ""
@@ -399,6 +405,35 @@ class Client:
             self._leaving = asyncio.get_running_loop().call_later(self._patience, leave)
         else:
             self._patience = shortest
+            self._leaving = asyncio.create_task(self._leave_without_answers())
+
+    async def _leave_without_answers(self) -> None:
+        """Leave a member that hears the leader but cannot reach it.
+
+        A read tells that apart from slow disks, which delay writes at every member.
+        """
+        shortest, longest = _CHECK_TIMEOUT
+        clock = asyncio.get_running_loop().time
+        while True:
+            answers = self._answers
+            await asyncio.sleep(_CHECK_INTERVAL)
+            is_waiting = self._batches.is_waiting or self._queries.is_reading
+            # A raised timeout is measured again, so that it falls when the cluster recovers.
+            if (is_waiting and self._answers == answers) or self._check_timeout > shortest:
+                answers, started = self._answers, clock()
+                try:
+                    async with asyncio.timeout(self._check_timeout):
+                        await self._queries.ask(GetRevision(), wait=False)
+                except (TimeoutError, NoLeader):
+                    if self._answers == answers:
+                        self._reconnection.leave("it gets no answers from its leader")
+                except errors.RaftError:
+                    pass  # A refusal says nothing about the leader.
+                self._check_timeout = min(max(shortest, 2 * (clock() - started)), longest)
+
+    @property
+    def _answers(self) -> int:
+        return self._batches.answers + self._queries.answers
 
     def _stay(self) -> None:
         if self._leaving is not None:
@@ -466,6 +501,7 @@ class _PendingQuery:
     message: bytes
     answered: asyncio.Future[bytes]
     on_page: Callable[[], None]
+    needs_leader: bool
     pages: bytearray = field(default_factory=bytearray)
 
 
@@ -480,6 +516,13 @@ class PendingQueries:
         self._is_connected = False
         self._numbers = count()
         self._pending: dict[int, _PendingQuery] = {}
+        self.answers = 0
+        """Counts the answers and pages of reads. A watch is no read: it needs no leader's reply."""
+
+    @property
+    def is_reading(self) -> bool:
+        """Whether a read is pending."""
+        return any(pending.needs_leader for pending in self._pending.values())
 
     async def ask(
         self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None
@@ -496,7 +539,7 @@ class PendingQueries:
         if len(message) > PAGE_BYTES:  # A link that cannot take it would end, and so each next one.
             raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
         answered = asyncio.get_running_loop().create_future()
-        self._pending[number] = _PendingQuery(message, answered, on_page)
+        self._pending[number] = _PendingQuery(message, answered, on_page, needs_leader=not wait)
         if self._is_connected:
             self._send(message)
         try:
@@ -532,6 +575,7 @@ class PendingQueries:
         if pending is None or pending.answered.done():
             return
         if isinstance(answer, Answered):
+            self.answers += pending.needs_leader
             pending.answered.set_result(answer.answer)
         else:
             error = _ERRORS.get(answer.error, errors.RaftError)
@@ -542,6 +586,7 @@ class PendingQueries:
         self._send(encode(NextPage()))
         pending = self._pending.get(page.number)
         if pending is not None and not pending.answered.done():
+            self.answers += pending.needs_leader
             pending.pages += page.data
             pending.on_page()
             if page.is_last:

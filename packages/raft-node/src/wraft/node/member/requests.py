@@ -266,6 +266,10 @@ class Keep(Request[tuple[NodeId, ...]], frozen=True):
                     await transport.keep(node.admin, replace=self.replace, by=caller.by)
         except OtherCopy as error:
             raise OperationRefused(f"{error} --replace does that.") from error
+        except RaftError as error:
+            if self.replace or (self.off and voting and not node.status().keepers):
+                raise OutcomeUnknown(f"it may be done in part. Its last step: {error}") from error
+            raise
         except TimeoutError:
             raise OutcomeUnknown(
                 f"it was not done within {self.timeout:g} s: `wraft status` shows who votes"
@@ -305,8 +309,9 @@ class TakeSnapshot(Request[int], frozen=True):
                         raise Stopped(status.problem)
                     await asyncio.sleep(_POLL_INTERVAL)
         except TimeoutError:
-            raise NodeError(
-                f"no snapshot was stored within {self.timeout:g} s: see the member's log"
+            raise OutcomeUnknown(
+                f"no snapshot was stored within {self.timeout:g} s, but it may be later: see the "
+                "member's log"
             ) from None
         return status.snapshot_index
 

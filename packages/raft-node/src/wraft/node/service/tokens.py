@@ -16,7 +16,14 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import InvalidConfig, MsgpackDecoder, Node, OperationRefused, OutcomeUnknown
+from wraft.core import (
+    InvalidConfig,
+    MsgpackDecoder,
+    Node,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+)
 from wraft.core.checks import check_number, check_type
 from wraft.node.service.rights import Rights
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
@@ -189,14 +196,20 @@ class Tokens:
         end = monotonic() + _limit(timeout)
         revoked: dict[str, _Record] = {}
         while True:
-            await self.catch_up(timeout)
-            left = {one: record for one, record in self._records().items() if not record.is_revoked}
-            if not left:
-                return tuple(revoked)
-            if revoked and monotonic() >= end:
-                raise OutcomeUnknown("somebody keeps making tokens, so some are left: try again")
-            await self._revoke(left, by, timeout)
+            try:
+                await self.catch_up(timeout)
+                left = {one: each for one, each in self._records().items() if not each.is_revoked}
+                if not left:
+                    return tuple(revoked)
+                if revoked and monotonic() >= end:
+                    break
+                await self._revoke(left, by, timeout)
+            except RaftError as error:
+                if not revoked:
+                    raise
+                raise OutcomeUnknown("tokens were revoked, but some may be left") from error
             revoked |= left
+        raise OutcomeUnknown("somebody keeps making tokens, so some are left: try again")
 
     async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
         now = self._node.wall_clock()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import time
+from collections import deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
@@ -31,6 +32,7 @@ from wraft.transport.tcp.control_frames import (
     decode_info,
     encode_hello,
 )
+from wraft.transport.tcp.dialer import Resolver
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
@@ -58,7 +60,8 @@ class TcpClient:
     Use it in one event loop. Parameters that are not described here are those of `TcpTransport`.
 
     :param credential: a token, or the cluster keys of an operator
-    :param addresses: of members. They are tried in this order, the next one after each failure
+    :param addresses: of members. They are tried in this order, the next one after each failure.
+        All IP addresses of a name are tried
     :raises ValueError: an address or the key is malformed
     """
 
@@ -83,6 +86,8 @@ class TcpClient:
         self._id = secrets.token_hex(8)
         self._book = AddressBook(self._id)
         self._last: Address | None = None
+        self._last_endpoints: dict[Address, Address] = {}
+        """The IP address at which each address was last reached."""
 
     async def connect(
         self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
@@ -97,16 +102,26 @@ class TcpClient:
         :raises NoMemberFound: none of all known addresses led to a member
         """
         addresses = self._next_addresses()
-        waiting = iter(addresses)
+        waiting: deque[tuple[Address, Address | None]] = deque((one, None) for one in addresses)
         attempts: dict[asyncio.Task[ClientLink], _Attempt] = {}
         problems: dict[Address, str] = {}
-        is_refused, token_ended = True, ""
+        refused: set[Address] = set()
+        token_ended = ""
         head_start = _HEAD_START if self._last is None else _HEAD_START_AFTER_LOSS
+
+        async def reach(attempt: _Attempt) -> ClientLink:
+            address = attempt.address
+            if attempt.endpoint is None:
+                endpoints = _rotate(await _resolve(address), self._last_endpoints.get(address))
+                attempt.endpoint, *others = endpoints
+                waiting.extendleft((address, other) for other in reversed(others))
+            return await attempt.connect(self._certificates)
+
         try:
-            while len(problems) < len(addresses):
-                if (address := next(waiting, None)) is not None:
+            while waiting or attempts:
+                if is_starting := bool(waiting):
                     attempt = _Attempt(
-                        address,
+                        *waiting.popleft(),
                         self._id,
                         self._prover,
                         self._settings,
@@ -114,37 +129,49 @@ class TcpClient:
                         on_message=on_message,
                         on_ended=on_ended,
                     )
-                    attempts[asyncio.create_task(attempt.connect(self._certificates))] = attempt
+                    attempts[asyncio.create_task(reach(attempt))] = attempt
                 done, _ = await asyncio.wait(
-                    attempts,
-                    timeout=None if address is None and not token_ended else head_start,
-                    return_when=asyncio.FIRST_COMPLETED,
+                    attempts, timeout=head_start, return_when=asyncio.FIRST_COMPLETED
                 )
-                if address is None and not done:
+                if token_ended and not (is_starting or done):
                     break  # The others had their chance: the clock of one member may be wrong.
                 for task in done:
                     attempt = attempts.pop(task)
+                    address = attempt.address
                     try:
                         link = task.result()
                     except OSError as error:  # also a TimeoutError
-                        problems[attempt.address] = explain(error)
-                        is_refused = is_refused and attempt.is_refused
+                        if address not in refused:  # A refusal says more than a closed port.
+                            problems[address] = explain(error)
+                        if attempt.is_refused:
+                            refused.add(address)
                         token_ended = token_ended or attempt.token_ended
                     else:
-                        self._last = attempt.address
+                        self._last = address
+                        self._last_endpoints[address] = attempt.endpoint or address
                         return link
         finally:
             await _end(attempts)
         in_order = {address: problems[address] for address in addresses if address in problems}
-        raise NoMemberFound(in_order, is_final=is_refused, token_ended=token_ended)
+        raise NoMemberFound(in_order, is_final=refused == set(addresses), token_ended=token_ended)
 
     def _next_addresses(self) -> list[Address]:
         """Return all known addresses, beginning after the one that was reached last."""
         book = self._book
         learned = [address for peer in book.entries for address in book.addresses_of(peer)]
-        known = list(dict.fromkeys([*self._given, *learned]))
-        start = known.index(self._last) + 1 if self._last in known else 0
-        return known[start:] + known[:start]
+        return _rotate(list(dict.fromkeys([*self._given, *learned])), self._last)
+
+
+def _rotate(addresses: list[Address], last: Address | None) -> list[Address]:
+    """Return the addresses, beginning after `last`."""
+    start = addresses.index(last) + 1 if last in addresses else 0
+    return addresses[start:] + addresses[:start]
+
+
+async def _resolve(address: Address) -> list[Address]:
+    """Return all IP addresses of a name. asyncio would stay with the first that accepts TCP."""
+    async with asyncio.timeout(CONNECT_TIMEOUT):
+        return [Address(host, port) for _, host, port in await Resolver().resolve(address)]
 
 
 class _Attempt:
@@ -153,6 +180,7 @@ class _Attempt:
     def __init__(
         self,
         address: Address,
+        endpoint: Address | None,
         own: str,
         prover: ClientToken | Keyring,
         settings: LinkSettings,
@@ -162,6 +190,8 @@ class _Attempt:
         on_ended: Callable[[str], None],
     ) -> None:
         self.address = address
+        self.endpoint = endpoint
+        """The IP address to connect to; None until the name is resolved."""
         self.is_refused = False
         """Who answered has another cluster key, or does not know the token."""
         self.token_ended = ""
@@ -191,7 +221,8 @@ class _Attempt:
 
     async def _connect(self, certificates: Certificates) -> ClientLink:
         _, connection = await self._loop.create_connection(
-            lambda: TlsConnection(self, certificates.current(), server=False), *self.address
+            lambda: TlsConnection(self, certificates.current(), server=False),
+            *(self.endpoint or self.address),
         )
         try:
             await connection.settled
@@ -322,33 +353,48 @@ async def probe(
     :param members: whose addresses matter: books also have those of removed members. Empty: all
     """
     owners = dict.fromkeys(map(str, addresses), "")
-    reports: dict[str, AddressReport] = {}
+    reports: dict[str, list[AddressReport]] = {}
     _add(owners, book, members)
     while waiting := owners.keys() - reports.keys():
         books: list[Mapping[str, Addresses]] = []
         found = await asyncio.gather(*(_probe(one, keyring, books.append) for one in waiting))
-        for address, report in zip(waiting, found, strict=True):
-            reports[address] = replace(report, address=address, owner=owners[address])
+        for address, each in zip(waiting, found, strict=True):
+            reports[address] = [replace(r, address=address, owner=owners[address]) for r in each]
         for told in books:
             _add(owners, told, members)
-    return [reports[address] for address in owners]
+    return [report for address in owners for report in reports[address]]
 
 
 async def _probe(
     address: str, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
-) -> AddressReport:
+) -> list[AddressReport]:
+    """Return a report for each member at the IP addresses of a name, or else one failure."""
     try:
-        attempt = _Attempt(
-            parse_address(address),
-            secrets.token_hex(8),
-            keyring,
-            LinkSettings(),
-            learn=learn,
-            on_message=lambda _: None,
-            on_ended=lambda _: None,
-        )
+        async with asyncio.timeout(_PROBE_TIMEOUT):
+            endpoints = await _resolve(parse_address(address))
     except ValueError as error:
-        return AddressReport(address=address, problem=str(error))
+        return [AddressReport(address=address, problem=str(error))]
+    except OSError as error:
+        return [AddressReport(address=address, problem=explain(error))]
+    reports = await asyncio.gather(*(_probe_endpoint(one, keyring, learn) for one in endpoints))
+    members = {report.member: report for report in reports if report.member}
+    problem = "; ".join(dict.fromkeys(report.problem for report in reports))
+    return list(members.values()) or [AddressReport(address=address, problem=problem)]
+
+
+async def _probe_endpoint(
+    endpoint: Address, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
+) -> AddressReport:
+    attempt = _Attempt(
+        endpoint,
+        endpoint,
+        secrets.token_hex(8),
+        keyring,
+        LinkSettings(),
+        learn=learn,
+        on_message=lambda _: None,
+        on_ended=lambda _: None,
+    )
     try:
         async with asyncio.timeout(_PROBE_TIMEOUT):
             link = await attempt.connect(keyring)
