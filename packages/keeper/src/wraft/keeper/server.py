@@ -305,15 +305,7 @@ class KeeperServer:
             self._add(connection, room, delete, request_bytes=len(frame.payload))
         if not isinstance(request, KeeperRequest):
             return
-        if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
-            raise _invalid("a snapshot with a name that is too long")
-        if len(header.cluster_id.encode()) > _LONGEST_CLUSTER_ID:
-            raise _invalid("a cluster id that is too long")
-        entries = request.entries if isinstance(request, AppendEntries) else ()
-        if len(entries) > _MOST_ENTRIES:
-            raise _invalid(f"more than {_MOST_ENTRIES} entries in one message (max_append_entries)")
-        if any(entry.kind == NOOP and len(entry.data) > _LONGEST_NOOP for entry in entries):
-            raise _invalid("a no-op with data")
+        _check_sizes(header, request)
         keeper_id = frame.keeper_id
 
         def work(transaction: Transaction) -> _Outcome:
@@ -563,6 +555,19 @@ def _describe(copy: StoredCopy | None, refusal: RefusalError | None = None) -> _
     if copy.state.is_closed:
         return _Outcome(is_closed=True)
     return _Outcome(copy.keeper_id, copy.used_bytes, copy.state.term, copy.state.term, refusal)
+
+
+def _check_sizes(header: Header, request: KeeperRequest) -> None:
+    """Refuse what no quota would count, or what would delay other rooms."""
+    if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
+        raise _invalid("a snapshot with a name that is too long")
+    if len(header.cluster_id.encode()) > _LONGEST_CLUSTER_ID:
+        raise _invalid("a cluster id that is too long")
+    entries = request.entries if isinstance(request, AppendEntries) else ()
+    if len(entries) > _MOST_ENTRIES:
+        raise _invalid(f"more than {_MOST_ENTRIES} entries in one message (max_append_entries)")
+    if any(entry.kind == NOOP and len(entry.data) > _LONGEST_NOOP for entry in entries):
+        raise _invalid("a no-op with data")
 
 
 def _invalid(what: str) -> RefusalError:

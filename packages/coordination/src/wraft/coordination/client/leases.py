@@ -193,7 +193,7 @@ class RenewedLease:
                         pause = self._ttl / 10
                         continue
                     # A slow renewal must not shorten the time that is left for the next one.
-                    pause = started + self._ttl / _RENEWALS - self._clock()
+                    pause = started + interval - self._clock()
                     self.was_renewed = True
                     self._end = started + self._ttl
                     limit.reschedule(self._end)
