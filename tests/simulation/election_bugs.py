@@ -108,10 +108,8 @@ ELECTION_BUGS = (
     Bug(
         "messages of older terms are processed",
         "_accept_term",
-        "if not is_credible(message.term, raft.term):",
-        "if message.term < raft.term:\n"
-        "        return True\n"
-        "    if not is_credible(message.term, raft.term):",
+        "if not is_credible(",
+        "if message.term < raft.term:\n        return True\n    if not is_credible(",
         (*VOTES, *COMMITTED, "durable before send", "log matching"),
         "pauses",
     ),

@@ -147,6 +147,6 @@ KEEPER_BUGS = (
         "if raft.configuration.keepers and raft.keepers.connected and",
         (),
         PROFILE,
-        shown_by="test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads",
+        shown_by="test_a_member_that_knows_of_no_keeper_polls_again_after_a_lost_reply",
     ),
 )

@@ -127,7 +127,7 @@ REPLICATION_BUGS = (
     Bug(
         "a new leader appends no entry of its own term",
         "start_term",
-        "raft.append((Entry(leadership.term_start, raft.term, NOOP, keepers.new_nonce(raft)),))",
+        'raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))',
         "pass",
         ("progress",),
         "crashes",

@@ -13,7 +13,7 @@ from tests.unit.keeper.test_conformance import LIMITS
 from tools.harness.keeper_client import KeeperClient
 from wraft.cli import main
 from wraft.core.keeper import KeeperRequest
-from wraft.core.types import COMMAND, CONFIGURATION, MAX_NAME, NOOP
+from wraft.core.types import COMMAND, CONFIGURATION, MAX_NAME, NOOP, EntryKind
 from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.messages import Header, InstallSnapshot
 from wraft.keeper.copies import COPY_BYTES
@@ -38,7 +38,7 @@ def held_bytes(database: Database, number: int) -> int:
 
 def wasteful_request(rng: Random, eve: KeeperClient) -> KeeperRequest:
     if rng.random() < 0.6:
-        kind = rng.choice([NOOP, COMMAND, CONFIGURATION])
+        kind: EntryKind = rng.choice([NOOP, COMMAND, CONFIGURATION])
         size, count = rng.choice([(0, 200), (256, 1), (256 if kind == NOOP else 30_000, 1)])
         return eve.next_entries([bytes(size)] * count, kind)
     size, index = rng.choice([1, 15_000, 40_000]), eve.last[0] + rng.choice([0, 1])

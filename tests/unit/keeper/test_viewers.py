@@ -9,6 +9,7 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
@@ -37,8 +38,9 @@ def raft(message: Message) -> Attempt:
 
 
 def hello_with_another_key(eve: KeeperClient) -> frames.Hello:
-    signature = room_key(99).sign(frames.signed_bytes(eve.nonce, "eve", "127.0.0.1"))
-    return frames.Hello(eve.hello().public_key, signature, "eve", "", "127.0.0.1")
+    hello = eve.hello()
+    signature = room_key(99).sign(frames.signed_bytes(eve.nonce, hello.member, hello.host))
+    return replace(hello, signature=signature)
 
 
 ATTEMPTS: dict[str, Attempt] = {

@@ -108,9 +108,9 @@ def test_a_newer_term_makes_every_member_a_follower(
         VoteReply(4, granted=True, pre=True),
         AppendReply(2**63, False, 0),
         RequestVote(2**64 - 1, 9, 9, pre=False),
-        ForwardReply(2**51 + 10, 0, ()),
+        ForwardReply(2**48 + 10, 0, ()),
     ],
-    ids=["a pre-vote", "a granted pre-vote", "2**63", "2**64 - 1", "2**51 + 10"],
+    ids=["a pre-vote", "a granted pre-vote", "2**63", "2**64 - 1", "2**48 + 10"],
 )
 def test_pre_votes_and_impossible_terms_do_not_change_the_term(
     make: Callable[[], Member], message: Message

@@ -37,7 +37,7 @@ MEMBERS = tuple(letter * 16 for letter in "abc")
 STRANGER = "f" * 16
 MAX_PAYLOAD = 300_000
 EXTREMES: dict[type, tuple[object, ...]] = {
-    int: (-1, 0, 2**32 - 1, 2**32, 2**51, 2**52 - 1, 2**52, 2**62 - 1, 2**63 - 1, 2**64 - 1),
+    int: (-1, 0, 2**32 - 1, 2**32, 2**48, 2**52 - 1, 2**52, 2**62 - 1, 2**63 - 1, 2**64 - 1),
     float: (-inf, -1.0, 0.0, 5e-324, 1e308, inf, nan),
     str: ("", "\U0001f600" * 50, "x" * (MAX_PAYLOAD - 100), "x" * MAX_PAYLOAD * 4),
 }

@@ -11,6 +11,7 @@ from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, TappedKeeper
 from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer
+from wraft.keeper.copies import COPY_BYTES
 from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
@@ -31,10 +32,10 @@ async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room
         await ann.keep()
         while not all(stored_rows(keeper)):
             await ann.node.propose("milk")
-    ((before,), stored) = await room.transport().inspect(), keeper.server.statistics().stored_bytes
+    (before,) = await room.transport().inspect()
     assert before.keeper_id
     await room.transport().close_room(60)
-    assert keeper.server.statistics().stored_bytes == stored - before.used_bytes
+    assert keeper.server.statistics().stored_bytes == COPY_BYTES
     assert stored_rows(keeper) == (0, 0)
     await keeper.stop()
     await keeper.start()

@@ -65,21 +65,16 @@ async def test_a_keeper_cannot_join_two_histories(room: Room, joins: str) -> Non
     first = await write_two_histories(room, compacts=joins == "after a snapshot")
 
     def splice(second: FetchReply) -> FetchReply:
+        # Either history can have the higher term, and members fetch only a log that is ahead.
+        term, last_term = max(first.term, second.term), max(first.last_term, second.last_term)
+        second = replace(second, term=term, last_term=last_term)
         if second.request.after >= first.last_index:
             is_seam = second.request.after == first.last_index
             return replace(second, after_term=first.last_term) if is_seam else second
         if not second.entries:
             return second
         rest = second.entries[first.last_index :] if joins == "in one reply" else ()
-        term = max(first.term, second.term)
-        last_term = max(first.last_term, second.last_term)
-        return replace(
-            second,
-            term=term,
-            last_term=last_term,
-            entries=(*first.entries, *rest),
-            chunk=first.chunk,
-        )
+        return replace(second, entries=(*first.entries, *rest), chunk=first.chunk)
 
     room.keepers[0].tamper = changing_replies(splice)
     expected = [] if joins == "in one reply" else ["common", "ann"]

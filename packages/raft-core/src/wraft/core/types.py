@@ -133,9 +133,9 @@ def is_keeper(node_id: NodeId) -> bool:
 
 GENERATION_BITS: Final = 52
 
-MAX_TERM_LEAP: Final = 2**51
+MAX_TERM_LEAP: Final = 2**48
 """How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
-large steps (``extensions.keepers``), and this allows for one election a minute for 15 years."""
+large steps (``extensions.keepers``), and this allows for a million elections."""
 
 MAX_GENERATION_LEAP: Final = 2**10
 """How many generations a member can miss."""

@@ -187,6 +187,14 @@ def test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads() 
     assert elect(Member(configuration=before), keeper).raft.configuration == ONE
 
 
+def test_a_member_that_knows_of_no_keeper_polls_again_after_a_lost_reply() -> None:
+    before = Configuration.of("b", "a")
+    member, keeper = Member(configuration=before), StoredKeeper([configured(2, 1, ONE)], before)
+    connect(member, keeper)
+    exchange(member, keeper, exchange(member, keeper, member.wait()))
+    assert member.raft.configuration == ONE
+
+
 def test_a_member_leaves_the_term_of_a_leader_whose_entries_it_drops() -> None:
     """Figure 8: the leader has sent it the entry of term 2, and would take it for a clone."""
     leader = Member([2], node_id="b", configuration=THREE, term=3)

@@ -30,7 +30,7 @@ from wraft.core.wire.codec import decode_message, encode_message
 from wraft.core.wire.messages import Header
 
 CONFIG = Config(max_append_bytes=100, snapshot_chunk_bytes=30, trailing_entries=1)
-EXTREMES = (0, 1, 2**28, 2**51, 2**52 - 1, 2**52, 2**62 - 1, MAX_COUNT - 1, MAX_COUNT)
+EXTREMES = (0, 1, 2**28, 2**48, 2**52 - 1, 2**52, 2**62 - 1, MAX_COUNT - 1, MAX_COUNT)
 
 
 def distorted(value: Any, rng: Random) -> Any:

@@ -44,7 +44,7 @@ UNNAMED = {
     "beside other keepers": Configuration.of(["@1"], "ab"),
 }
 NEXT_GENERATION = next_generation(1)
-LIES = {
+LIES: dict[str, KeeperReply] = {
     "committed": FetchReply(1, 2, 1, 2, FetchLog(0), 0),
     "another history": FetchReply(9, 1, 9, 1, FetchLog(0), 0),
     "a long log": FetchReply(9, 99, 9, 99, FetchLog(0), 0),
