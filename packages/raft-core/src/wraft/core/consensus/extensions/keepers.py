@@ -149,7 +149,9 @@ def check_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> No
 
     :raises Diverged: the leader has another history
     """
-    prev = message.prev_log_index
+    configuration, prev = raft.configuration, message.prev_log_index
+    if not configuration.keepers and not any(map(is_keeper, configuration.tombstones)):
+        return  # Only a keeper can cause a second history.
     if replaces_committed(raft, prev, message.prev_log_term):
         raise diverged(sender, prev)
     if prev < raft.commit_index:
