@@ -291,6 +291,20 @@ MUTANTS: tuple[Mutant, ...] = (
         "[0] > (term or 0):",
     ),
     Mutant(
+        "a server needs no secret to claim the id of a copy",
+        "test_a_server_cannot_claim_the_copy_of_another_keeper",
+        "transport/keeper/connection.py",
+        "if copy.keeper_id not in (None, ",
+        "if copy.secret and copy.keeper_id not in (None, ",
+    ),
+    Mutant(
+        "a viewer gets the secret of a copy",
+        "test_a_server_cannot_claim_the_copy_of_another_keeper",
+        "keeper/viewers.py",
+        "frames.Copy(keeper_id, 0, 0, 0)",
+        "frames.Copy(keeper_id, 0, 0, 0, secret=await self._run(room, lambda copy: copy.secret))",
+    ),
+    Mutant(
         "a keeper can repeat the latest relayed frame",
         "test_a_relayed_message_arrives_once_and_only_where_it_was_sent",
         "transport/keeper/relay.py",

@@ -41,7 +41,7 @@ class KeeperClient:
         self.key = room_key(room)
         self.member = member
         self.url = f"ws://127.0.0.1:{port}{frames.PATH}?room={room}"
-        self.keeper_id = "@" + "0" * 16
+        self.keeper_id = "@" + "0" * 32
         self.term = 1
         self.last = (0, 0)
         """The index and the term of the entry after which `append` goes on."""

@@ -134,6 +134,6 @@ def test_a_copy_expires_only_after_all_its_days_without_a_use(location: str) -> 
 
 def test_tables_of_another_version_are_left_alone(location: str) -> None:
     with contextlib.closing(open_database(location)) as database:
-        database.execute("UPDATE keeper_version SET version = 2")
-    with pytest.raises(DatabaseError, match="have version 2"):
+        database.execute("UPDATE keeper_version SET version = 99")
+    with pytest.raises(DatabaseError, match="have version 99"):
         open_database(location)

@@ -44,7 +44,7 @@ async def test_all_members_learn_of_a_new_copy_and_of_its_end(tmp_path: Path) ->
         first = await ann.enter()
         assert await bob.expect(Copy) == first
         await ann.append(b"milk")
-        assert (await ann.ask(Delete("@" + "1" * 16))).keeper_id == first.keeper_id
+        assert (await ann.ask(Delete("@" + "1" * 32))).keeper_id == first.keeper_id
         assert (await ann.ask(Delete(ann.keeper_id))).keeper_id is None
         assert (await bob.expect(Copy)).keeper_id is None
         assert server.metrics.keeper["stored_bytes"] == server.metrics.keeper["copies"] == 0

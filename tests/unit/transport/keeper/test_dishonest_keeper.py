@@ -5,7 +5,9 @@ from collections.abc import Callable
 from functools import partial
 
 import pytest
+from msgspec import ValidationError
 from msgspec.structs import replace
+from websockets.asyncio.client import connect
 
 from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
 from tests.waiting import eventually
@@ -179,22 +181,41 @@ async def test_a_server_without_the_key_cannot_commit_a_write(room: Room) -> Non
 
 
 @pytest.mark.real_clock
-async def test_two_keepers_cannot_share_one_id(room: Room) -> None:
-    honest, liar = await room.add_keeper(), await room.add_keeper()
-    await room.begin()
-    await liar.stop()
+async def test_a_server_cannot_claim_the_copy_of_another_keeper(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """It learns the public key from a member, and repeats what the keeper tells a viewer."""
+    monkeypatch.setattr(frames, "VIEWER_HEARTBEAT", 0)
+    await room.begin("milk")
+    [honest], impostor = room.keepers[:], await room.add_keeper()
+    await room.transport().inspect()
+    hello = frames.decode_member_frame(impostor.traffic[1])
+    assert isinstance(hello, frames.Hello)
+    async with connect(honest.url, proxy=None) as viewer:
+        await viewer.recv()
+        await viewer.send(frames.encode_frame(frames.Watch(hello.public_key)))
+        await viewer.send(frames.encode_frame(frames.Fetch(0)))
+        await viewer.recv()
+        await viewer.send(frames.encode_frame(frames.Fetch(0, waits=True)))
+        stolen = frames.decode_keeper_frame(await viewer.recv(decode=False))
+    assert isinstance(stolen, frames.Copy)
+    assert stolen.keeper_id
+    impostor.tamper = lambda frame: [stolen if isinstance(frame, frames.Copy) else frame]
+    await honest.stop()
     async with Endpoint("bob", room.transport()) as bob:
-        await eventually(lambda: bob.peers)
-        [taken] = bob.peers
-        liar.tamper = lambda frame: [
-            replace(frame, keeper_id=taken) if isinstance(frame, frames.Copy) else frame
-        ]
-        await liar.start()
-        await eventually(lambda: bob.transport.keepers[1].connected)
-        payload = encode_message(FetchLog(123_456))
-        assert bob.transport.send(taken, payload)
-        await eventually(lambda: bob.received)
-        assert any(payload[3:] in frame for frame in honest.traffic)
+        await eventually(lambda: bob.peers or bob.transport.keepers[1].problem)
+        assert not bob.peers
+        assert "not its own" in bob.transport.keepers[1].problem
+    await honest.start()
+    assert await room.add("bob", "eggs") == ["milk", "eggs"]
+
+
+@pytest.mark.parametrize(
+    "frame", [frames.Peers({"@" + "0" * 32: 1}), frames.Relay("@" + "0" * 32, b"")]
+)
+def test_a_relayed_peer_cannot_have_the_id_of_a_keeper(frame: frames.KeeperFrame) -> None:
+    with pytest.raises(ValidationError):
+        frames.decode_keeper_frame(frames.encode_frame(frame))
 
 
 def is_large(frame: frames.KeeperFrame) -> bool:

@@ -67,6 +67,18 @@ async def test_a_keeper_is_a_peer_only_while_it_has_a_copy(room: Room) -> None:
     assert await room.add("bob", "again") == ["alone", "again"]
 
 
+async def test_two_addresses_of_one_keeper_have_one_vote(room: Room) -> None:
+    keeper = await room.add_keeper(is_own_host=lambda _: True)
+    await room.begin()
+    urls = [keeper.url, keeper.url.replace("127.0.0.1", "localhost")]
+    async with Endpoint("bob", NativeKeeperTransport(room.key, urls, settings=SETTINGS)) as bob:
+        await eventually(lambda: any("again" in str(one.problem) for one in bob.transport.keepers))
+        await eventually(lambda: sum(one.connected for one in bob.transport.keepers) == 1)
+        [keeper_id] = bob.peers
+        assert bob.transport.send(keeper_id, encode_message(FetchLog(0)))
+        await eventually(lambda: bob.received)
+
+
 async def test_writes_go_on_when_the_keeper_is_back(room: Room) -> None:
     await room.begin("milk")
     async with room.visit("bob") as bob:

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
-from wraft.core.types import KEEPER_PREFIX
 from wraft.keeper.copies import COPY_BYTES, Limits, Transaction, choose_part
 from wraft.keeper.database import Database, DatabaseError
 from wraft.keeper.group_commit import open_database
 from wraft.keeper.sqlite import FILE_NAME
+from wraft.transport.keeper.frames import keeper_id_of
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -45,18 +45,18 @@ def _location(text: str) -> str:
 
 
 def _list(database: Database) -> int:
-    print(f"{'ID':17} {'STORED':>12} {'COUNTED':>12} {'DAYS UNUSED':>12}")
-    for number, stored, allowance, days in database.execute(
-        "SELECT number, used + incoming, allowance, (SELECT COUNT(*) FROM keeper_days) - day"
+    print(f"{'ID':33} {'STORED':>12} {'COUNTED':>12} {'DAYS UNUSED':>12}")
+    for secret, stored, allowance, days in database.execute(
+        "SELECT proof, used + incoming, allowance, (SELECT COUNT(*) FROM keeper_days) - day"
         " FROM keeper_copies ORDER BY 2 DESC"
     ):
-        print(f"{KEEPER_PREFIX}{number:016x} {stored:12} {COPY_BYTES + 2 * allowance:12} {days:12}")
+        print(f"{keeper_id_of(secret)} {stored:12} {COPY_BYTES + 2 * allowance:12} {days:12}")
     return 0
 
 
 def _delete(database: Database, ids: Sequence[str]) -> int:
-    rows = database.execute("SELECT number, room FROM keeper_copies")
-    rooms = {f"{KEEPER_PREFIX}{number:016x}": room for number, room in rows}
+    rows = database.execute("SELECT proof, room FROM keeper_copies")
+    rooms = {keeper_id_of(secret): room for secret, room in rows}
     if unknown := [one for one in ids if one not in rooms]:
         print(f"wraft keeper: there is no copy {unknown[0]}. Nothing was deleted", file=sys.stderr)
         return 1

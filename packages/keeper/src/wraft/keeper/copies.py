@@ -21,9 +21,10 @@ from msgspec import Struct
 
 from wraft.core import MsgpackDecoder
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
-from wraft.core.types import COMMAND, KEEPER_PREFIX, Entry, Index, NodeId, Term
+from wraft.core.types import COMMAND, Entry, Index, NodeId, Term
 from wraft.core.wire.messages import Header, InstallSnapshot, SnapshotReply
 from wraft.keeper.database import Database
+from wraft.transport.keeper.frames import keeper_id_of
 
 ROW_BYTES: Final = 128
 """What an entry or a chunk counts beside its data: its row, and its item in the index."""
@@ -109,7 +110,7 @@ class Transaction:
         database.begin(rooms)
         if rooms:
             for room, *row in database.execute(
-                "SELECT room, number, state, used, incoming, allowance, day"  # noqa: S608  no values
+                "SELECT room, number, proof, state, used, incoming, allowance, day"  # noqa: S608  no values
                 f" FROM keeper_copies WHERE room IN ({', '.join('?' * len(rooms))})",
                 tuple(rooms),
             ):
@@ -133,9 +134,10 @@ class Transaction:
         """
         if not self.take_space(COPY_BYTES + 2 * OWN_RESERVE):
             raise RefusalError("full", FULL)
-        row = (secrets.randbits(63), _encode(KeeperState()), 0, 0, OWN_RESERVE, self._today)
+        number, secret = secrets.randbits(63), secrets.token_bytes(32)
+        row = (number, secret, _encode(KeeperState()), 0, 0, OWN_RESERVE, self._today)
         self.database.execute(
-            "INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?, ?, ?)", (room, *row)
+            "INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?, ?, ?, ?)", (room, *row)
         )
         self._added_copies += 1
         copy = self._copies[room] = StoredCopy(self, *row)
@@ -221,8 +223,12 @@ class Transaction:
 class StoredCopy:
     """The `KeeperStorage` of one cluster, within one transaction."""
 
-    def __init__(self, transaction: Transaction, number: int, state: bytes, *counts: int) -> None:
+    def __init__(
+        self, transaction: Transaction, number: int, secret: bytes, state: bytes, *counts: int
+    ) -> None:
         self.number = number
+        self.secret = secret
+        self.keeper_id = keeper_id_of(secret)
         self.state = _decode_state(state)
         # The bytes of its log and snapshot, and those of a snapshot that is not complete.
         self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
@@ -233,10 +239,6 @@ class StoredCopy:
         self._with_reserve = self._limit + max(self._limit, SMALLEST_RESERVE)
         self._has_savepoint = False
         self._snapshot_size = 0
-
-    @property
-    def keeper_id(self) -> NodeId:
-        return f"{KEEPER_PREFIX}{self.number:016x}"
 
     def close(self) -> None:
         """Delete all but a mark. It expires as a copy does."""

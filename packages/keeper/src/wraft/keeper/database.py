@@ -3,15 +3,16 @@
 from collections.abc import Collection, Iterable, Sequence
 from typing import Any, Final, Protocol
 
-VERSION: Final = 1
+VERSION: Final = 2
 """Of the tables, and of the values in them."""
 
-# `number` is the keeper's id in a cluster. `day` is that of the last use: the number of rows that
-# `keeper_days` had then. That table has each date on which the keeper ran, in days since 1970.
+# The id of a copy is a hash of `proof`, its secret. `day` is that of the last use: the number of
+# rows that `keeper_days` had then. That table has each date on which the keeper ran, in days since
+# 1970.
 # The totals are the sums of all rows: with one row, all processes would wait for each other.
 _TABLES: Final = """
 CREATE TABLE keeper_copies (
-    room {bytes} PRIMARY KEY, number BIGINT NOT NULL UNIQUE,
+    room {bytes} PRIMARY KEY, number BIGINT NOT NULL UNIQUE, proof {bytes} NOT NULL,
     state {bytes} NOT NULL, used BIGINT NOT NULL, incoming BIGINT NOT NULL,
     allowance BIGINT NOT NULL, day BIGINT NOT NULL
 ){clustered};

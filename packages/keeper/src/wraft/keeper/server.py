@@ -115,6 +115,7 @@ class _Outcome(NamedTuple):
     answer: bytes | RefusalError | None = None
     has_changed: bool = False
     is_closed: bool = False
+    secret: bytes = b""
 
 
 class KeeperServer:
@@ -324,8 +325,10 @@ class KeeperServer:
             if reply is not None:
                 payload = encode_message(reply, encode_header(copy.state.header))
                 answer = encode_frame(frames.Raft(keeper_id, payload))
-            terms = before.term, copy.state.term
-            return _Outcome(keeper_id, copy.used_bytes, *terms, answer, copy.state is not before)
+            has_changed = copy.state is not before
+            return _describe(copy, answer)._replace(
+                term_before=before.term, has_changed=has_changed
+            )
 
         self._statistics.requests += 1
         self._add(connection, room, work, request_bytes=len(frame.payload))
@@ -405,7 +408,12 @@ class KeeperServer:
             return
         limits = self._limits
         copy = frames.Copy(
-            outcome.keeper_id, outcome.used_bytes, limits.copy_bytes, limits.days, room.is_closed
+            outcome.keeper_id,
+            outcome.used_bytes,
+            limits.copy_bytes,
+            limits.days,
+            room.is_closed,
+            outcome.secret,
         )
         for member in receivers:
             member.link.admit(None if outcome.keeper_id is None else frames.MAX_FRAME_BYTES)
@@ -549,12 +557,13 @@ def _look(room: bytes, transaction: Transaction) -> _Outcome:
     return _describe(transaction.find(room))
 
 
-def _describe(copy: StoredCopy | None, refusal: RefusalError | None = None) -> _Outcome:
+def _describe(copy: StoredCopy | None, answer: bytes | RefusalError | None = None) -> _Outcome:
     if copy is None:
         return _Outcome()
     if copy.state.is_closed:
         return _Outcome(is_closed=True)
-    return _Outcome(copy.keeper_id, copy.used_bytes, copy.state.term, copy.state.term, refusal)
+    term = copy.state.term
+    return _Outcome(copy.keeper_id, copy.used_bytes, term, term, answer, secret=copy.secret)
 
 
 def _check_sizes(header: Header, request: KeeperRequest) -> None:

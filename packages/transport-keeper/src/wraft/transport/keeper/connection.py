@@ -461,6 +461,9 @@ class KeeperConnection:
                 self._report_forgery()
 
     def _on_copy(self, copy: frames.Copy) -> None:
+        if copy.keeper_id not in (None, frames.keeper_id_of(copy.secret)):
+            self._report(_FORGED, f"{self.name} claims a copy that is not its own. Stop using it.")
+            raise ConnectionError
         info = self.info
         is_new = not info.connected or copy.keeper_id != info.keeper_id
         if is_new:
@@ -470,7 +473,11 @@ class KeeperConnection:
         self._update(
             connected=True,
             problem=None if is_over else info.problem,
-            **msgspec.structs.asdict(copy),
+            keeper_id=copy.keeper_id,
+            used_bytes=copy.used_bytes,
+            max_bytes=copy.max_bytes,
+            days=copy.days,
+            is_closed=copy.is_closed,
         )
         if copy.is_closed:
             self._report("new-link", f"{self.name} says: {frames.NEW_LINK}")

@@ -15,7 +15,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from wraft.core import MsgpackDecoder
-from wraft.core.types import MAX_NAME, Count
+from wraft.core.types import KEEPER_PREFIX, MAX_NAME, Count
 
 PATH: Final = "/keeper/v1"
 """The path of a keeper's address."""
@@ -38,8 +38,8 @@ VIEWER_HEARTBEAT: Final = 4.0
 NEW_LINK: Final = "This link was replaced by a new one. Ask for that."
 """What the mark of a closed room says."""
 
-KeeperId: TypeAlias = Annotated[str, Meta(pattern=r"^@[0-9a-f]{16}\Z")]
-"""Names one copy of one cluster. It is random."""
+KeeperId: TypeAlias = Annotated[str, Meta(pattern=r"^@[0-9a-f]{32}\Z")]
+"""Names one copy of one cluster. See `keeper_id_of`."""
 
 MemberId: TypeAlias = Annotated[str, Meta(pattern="^[^@]", max_length=MAX_NAME)]
 
@@ -68,6 +68,7 @@ class Copy(Struct, frozen=True, array_like=True, tag=3):
     """What the keeper stores of this room. `keeper_id` is None if it stores nothing.
 
     It deletes a copy that nobody uses for `days`; 0: never. `is_closed`: see `Close`.
+    `secret` proves that `keeper_id` belongs to this keeper. Only members get it, never viewers.
     """
 
     keeper_id: KeeperId | None
@@ -75,6 +76,7 @@ class Copy(Struct, frozen=True, array_like=True, tag=3):
     max_bytes: Count
     days: Count
     is_closed: bool = False
+    secret: bytes = b""
 
 
 class Create(Struct, frozen=True, array_like=True, tag=4):
@@ -195,6 +197,11 @@ def host_of(url: str) -> str:
     """Return the `Hello.host` of a keeper's address, like "example.org:443" or "::1:8765"."""
     parts = urlsplit(url)
     return f"{parts.hostname}:{parts.port or (443 if parts.scheme == 'wss' else 80)}"
+
+
+def keeper_id_of(secret: bytes) -> str:
+    """Return the id of the copy with this secret. Ids are public, so knowing one proves nothing."""
+    return KEEPER_PREFIX + hashlib.sha256(secret).hexdigest()[:32]
 
 
 def room_of(public_key: bytes) -> str:

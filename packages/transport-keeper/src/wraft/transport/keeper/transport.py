@@ -368,10 +368,8 @@ class _Mesh(Owner):
         if self.callbacks.stopped:
             return
         known = self.copies
-        # If two keepers name one id, the first keeps it: it must not have two votes.
-        self.copies = {key: each for key, each in known.items() if each.info.keeper_id == key}
-        if keeper.info.keeper_id is not None:
-            self.copies.setdefault(keeper.info.keeper_id, keeper)
+        # Two addresses that prove the same id lead to one keeper, which has one vote.
+        self.copies = {each.info.keeper_id: each for each in self.keepers if each.info.keeper_id}
         if self.copies != known:
             self.callbacks.peers_changed(frozenset(self.relay.connected))
         self.relay.update()
