@@ -141,7 +141,8 @@ def test_a_forced_cluster_replaces_the_old_copy_only_on_request(processes: Proce
     ann.run("init")
     ann.run("put", "milk", "1")
     ann.stop()
-    ann.run("force-new-cluster", "--yes")
+    forced = ann.call("force-new-cluster", "--yes")
+    assert (forced.code, "keep --replace` before" in forced.out + forced.error) == (0, True)
     ann.start()
     ann.run("put", "eggs", "2")
     refused = ann.call("members keep")
@@ -154,6 +155,29 @@ def test_a_forced_cluster_replaces_the_old_copy_only_on_request(processes: Proce
     bob.run("members keep", "--off")
     assert bob.status["voters"] == [bob.node_id]
     assert bob.report["keepers"][0]["keeper_id"] is None
+
+
+@pytest.mark.nightly
+def test_a_kept_cluster_is_restored_in_the_documented_order(
+    processes: Processes, tmp_path: Path
+) -> None:
+    processes.start_keeper()
+    ann = processes.start_member("ann")
+    ann.run("init")
+    ann.run("put", "colour", "red")
+    ann.run("backup", str(tmp_path / "backup"))
+    ann.run("put", "colour", "wrong")
+    ann.stop()
+
+    restored = wraft("restore", tmp_path / "backup", "--data", tmp_path / "bob")
+    assert "`wraft members keep --replace` before" in restored.out
+    bob = processes.start_member("bob")
+    bob.run("put", "size", "1")
+    bob.run("members keep", "--replace")
+    eve = processes.start_member("eve")
+    assert eve.run("get", "colour") == "red\n"
+    eve.run("put", "size", "2")
+    assert bob.run("get", "size") == "2\n"
 
 
 def test_a_full_copy_is_shown(processes: Processes) -> None:

@@ -333,6 +333,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "if not replace:",
         "if not replace and own.cluster == copy.cluster:",
     ),
+    Mutant(
+        "a cluster without a leader deletes the copy of another one",
+        "test_a_cluster_without_a_leader_replaces_no_copy",
+        "transport/keeper/transport.py",
+        "await admin.confirm_leader(timeout=timeout)",
+        "pass",
+    ),
     # The server of a keeper
     Mutant(
         "copies age by the machine's date",

@@ -85,6 +85,21 @@ async def test_a_quiet_room_overtakes_the_queue_of_a_busy_one(tmp_path: Path) ->
     assert order == ["busy"] * 2 + ["quiet"] + ["busy"] * 18
 
 
+async def test_a_quiet_room_overtakes_the_new_rooms_of_a_busy_address(tmp_path: Path) -> None:
+    jobs, order = GroupCommit(LIMITS), list[str]()
+    await jobs.open(str(tmp_path))
+
+    def on_busy_done(_: object) -> None:
+        if not order:
+            jobs.add(Job(b"quiet", lambda _: None, lambda _: order.append("quiet"), "ann"))
+        order.append("busy")
+
+    for room in range(20):
+        jobs.add(Job(bytes([room]), lambda _: time.sleep(0.02), on_busy_done, "eve"))
+    await jobs.close()
+    assert order == ["busy"] * 2 + ["quiet"] + ["busy"] * 18
+
+
 async def test_an_operator_lists_and_deletes_copies_while_the_keeper_runs(
     location: str, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -130,7 +130,7 @@ def test_changes_and_problems_are_shown() -> None:
     )
     for part in (
         "up to 5",
-        "generation 1",
+        " 1 of generation 1",
         "the disk is full",
         "changing",
         "It cannot be reached.",

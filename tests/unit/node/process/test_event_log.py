@@ -21,6 +21,7 @@ EVENTS: list[tuple[Any, str]] = [
     (common_events.AddressFailed("wss://k", "no answer"), "no keeper was reached at wss://k"),
     (events.RoleChanged(Role.PRE_CANDIDATE, 3), "pre-candidate in term 3"),
     (events.LeaderChanged("a", 3), "a is the leader in term 3"),
+    (events.LeaderChanged(None, 2**52 + 805306371), "no leader in term kept-3 of generation 1"),
     (events.LeaderChanged(None, 3), "no leader in term 3"),
     (
         events.MembersChanged(("a",), ("c",), ("a", "b")),

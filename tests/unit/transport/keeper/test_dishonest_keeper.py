@@ -218,6 +218,26 @@ def test_a_relayed_peer_cannot_have_the_id_of_a_keeper(frame: frames.KeeperFrame
         frames.decode_keeper_frame(frames.encode_frame(frame))
 
 
+def another_copy(number: int) -> frames.KeeperFrame:
+    return frames.Copy(frames.keeper_id_of(bytes(number)), 0, 1, 0, secret=bytes(number))
+
+
+@pytest.mark.parametrize("change", [another_copy, lambda number: frames.Refused("", str(number))])
+@pytest.mark.real_clock
+async def test_a_server_that_keeps_changing_is_disconnected(
+    room: Room, change: Callable[[int], frames.KeeperFrame]
+) -> None:
+    keeper = await room.add_keeper()
+    async with Endpoint("bob", room.transport()) as bob:
+        await eventually(lambda: bob.transport.keepers[0].connected)
+        [link] = keeper.links
+        for number in range(500):
+            link.send(frames.encode_frame(change(number)))
+        link.close()
+        await eventually(lambda: link not in keeper.links and keeper.links)
+    assert len(room.events) < 30
+
+
 def is_large(frame: frames.KeeperFrame) -> bool:
     return isinstance(frame, frames.Relay) and len(frame.data) > 1000
 

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
 from tests.waiting import eventually
-from wraft.core import OperationRefused, RaftError, Stopped
+from wraft.core import NoLeader, OperationRefused, OutcomeUnknown, RaftError, Stopped
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import FetchLog
 from wraft.keeper.sqlite import FILE_NAME
@@ -140,6 +140,31 @@ async def test_the_copy_of_another_cluster_is_deleted_only_on_request(room: Room
     async with room.visit("bob") as bob:
         await bob.keep(replace=True)
     assert await room.add("zoe", "last") == ["other", "last"]
+
+
+async def test_a_cluster_without_a_leader_replaces_no_copy(room: Room) -> None:
+    await room.begin("milk")
+    async with room.visit("bob", bootstrap=True) as bob:
+        await bob.keep(replace=True)
+        await bob.node.propose("other")
+    async with room.visit("ann") as ann:
+        await eventually(lambda: ann.transport.keepers[0].connected)
+        with pytest.raises(NoLeader, match="no copy was deleted"):
+            await ann.keep(replace=True, timeout=1)
+    assert await room.add("eve", "last") == ["other", "last"]
+
+
+async def test_a_failure_after_deleting_a_copy_says_so(room: Room) -> None:
+    await room.begin("milk")
+
+    def refuse_new_copy(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        is_new = isinstance(frame, frames.Copy) and frame.keeper_id and not frame.used_bytes
+        return [frames.Refused("full", "It is full.") if is_new else frame]
+
+    room.keepers[0].tamper = refuse_new_copy
+    async with room.visit("bob", bootstrap=True) as bob:
+        with pytest.raises(OutcomeUnknown, match=r"may already be deleted.*It is full"):
+            await bob.keep(replace=True)
 
 
 async def test_keep_changes_nothing_while_a_keeper_is_away(room: Room) -> None:

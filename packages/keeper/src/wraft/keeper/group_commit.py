@@ -1,7 +1,8 @@
 """Runs transactions in a thread. Jobs that wait share one transaction, and so one sync.
 
-Transactions are short, and the rooms that have recently used the least time go first. So a quiet
-room waits for two transactions, however many jobs the other rooms have queued.
+Transactions are short, and the jobs whose room and client address have recently used the least
+time go first. So a quiet room waits for two transactions, however many jobs another address has
+queued, and in however many rooms.
 """
 
 import asyncio
@@ -62,6 +63,8 @@ class Job(NamedTuple, Generic[T]):
     room: bytes | None
     work: Callable[[Transaction], T]
     done: Callable[[T | RefusalError], None]
+    address: str | None = None
+    """The client that is charged for its time, in addition to the room: new rooms cost nothing."""
 
 
 class GroupCommit:
@@ -78,8 +81,8 @@ class GroupCommit:
         self._database: Database
         self._waiting: defaultdict[bytes | None, deque[Job[Any]]] = defaultdict(deque)
         """A job stays in its room's queue until it has a result."""
-        self._spent: dict[bytes | None, float] = {}
-        """Seconds of recent work for each room. Used only within or between transactions."""
+        self._spent: dict[bytes | str | None, float] = {}
+        """Recent seconds of each room and address. Used only within or between transactions."""
         self._next_halving = 0.0
         self._idle = asyncio.Event()
         self._idle.set()
@@ -110,15 +113,16 @@ class GroupCommit:
     def _start(self) -> None:
         if (now := time.monotonic()) >= self._next_halving:
             self._next_halving = now + _HALF_LIFE
-            self._spent = {room: spent / 2 for room, spent in self._spent.items() if spent > 0.001}
-        rooms = heapq.nsmallest(
-            _MOST_JOBS, self._waiting, key=lambda room: self._spent.get(room, 0)
-        )
+            self._spent = {key: spent / 2 for key, spent in self._spent.items() if spent > 0.001}
+        rooms = heapq.nsmallest(_MOST_JOBS, self._waiting, key=self._recent_seconds)
         jobs = [*islice(chain.from_iterable(self._waiting[room] for room in rooms), _MOST_JOBS)]
         self.transactions += 1
         self._thread.submit(
             lambda: self._loop.call_soon_threadsafe(self._finish, jobs, self._run(jobs))
         )
+
+    def _recent_seconds(self, room: bytes | None) -> float:
+        return self._spent.get(room, 0) + self._spent.get(self._waiting[room][0].address, 0)
 
     def _finish(self, jobs: Sequence[Job[Any]], results: Sequence[object]) -> None:
         jobs = jobs[: len(results)]
@@ -170,7 +174,8 @@ class GroupCommit:
         for job in jobs:
             results.append(_attempt(job, transaction))
             now = time.monotonic()
-            self._spent[job.room] = self._spent.get(job.room, 0) + now - before
+            for key in {job.room, job.address} - {None}:
+                self._spent[key] = self._spent.get(key, 0) + now - before
             if now - began > _WORK_SECONDS:
                 break
             before = now

@@ -386,7 +386,7 @@ class KeeperServer:
             if outcome.has_changed:
                 self._viewers.on_written(room.name)
 
-        self._jobs.add(Job(room.name, work, done))
+        self._jobs.add(Job(room.name, work, done, connection.address))
 
     def _note(self, room: _Room, outcome: _Outcome, asker: "MemberConnection | None") -> None:
         """Send `Copy` to the member that asked for it, or to all if the copy is another one."""

@@ -282,6 +282,10 @@ class Admin:
             raise StateFailed(driver.state_problem)
         driver.request_snapshot()
 
+    async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
+        """Wait until a leader has reached a majority. Raises what ``Node.read`` raises."""
+        await self._read(lambda _: b"", timeout=timeout)
+
     async def backup(self, *, timeout: float | None = None) -> bytes:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Return a backup with every write that was acknowledged before this call.
 

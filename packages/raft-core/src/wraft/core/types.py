@@ -133,6 +133,9 @@ def is_keeper(node_id: NodeId) -> bool:
 
 GENERATION_BITS: Final = 52
 
+RANDOM_BITS: Final = 28
+"""Once keepers have voted, the lowest bits of a term are random (``extensions.keepers``)."""
+
 MAX_TERM_LEAP: Final = 2**48
 """How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
 large steps (``extensions.keepers``), and this allows for a million elections."""
@@ -144,6 +147,13 @@ MAX_GENERATION_LEAP: Final = 2**10
 def generation_of(term: Term) -> int:
     """Return how often the cluster was recovered from one survivor (``journal.forcing``)."""
     return term >> GENERATION_BITS
+
+
+def term_text(term: Term) -> str:
+    """Return a term for people, without its random part: "7", or "kept-3 of generation 1"."""
+    generation, number = divmod(term, 2**GENERATION_BITS)
+    text = f"kept-{number >> RANDOM_BITS}" if number >> RANDOM_BITS else str(number)
+    return f"{text} of generation {generation}" if generation else text
 
 
 def next_generation(term: Term) -> Term:

@@ -15,12 +15,12 @@ from wraft.core.consensus.effects import (
     ReadRequested,
     SnapshotTaken,
 )
-from wraft.core.consensus.extensions.keepers import MAX_TERM_STARTS, RANDOM_BITS
+from wraft.core.consensus.extensions.keepers import MAX_TERM_STARTS
 from wraft.core.consensus.log import Snapshot, encode_snapshot, prepare_snapshot
 from wraft.core.consensus.membership.changes import apply_change, why_impossible
 from wraft.core.errors import Diverged
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
-from wraft.core.types import NOOP, Entry, Index, Role, Term
+from wraft.core.types import NOOP, RANDOM_BITS, Entry, Index, Role, Term
 from wraft.core.wire.messages import (
     Acknowledged,
     AppendEntries,

@@ -19,7 +19,12 @@ import msgspec
 
 from wraft.core import MsgpackDecoder
 from wraft.core.journal.forcing import restore_backup
-from wraft.node.cli.force_new_cluster import AWAITS_VOTERS, StoppedMember, add_alone_option
+from wraft.node.cli.force_new_cluster import (
+    AWAITS_VOTERS,
+    REPLACE_COPIES_FIRST,
+    StoppedMember,
+    add_alone_option,
+)
 from wraft.node.cli.subcommand import (
     InvalidArgument,
     add_data_option,
@@ -92,7 +97,8 @@ def restore(options: argparse.Namespace) -> ExitCode:
         directory.save_identity(identity)  # Last, so that no member starts from half a restore.
     text = (
         f"Restored the cluster {saved.cluster} ({saved.state}) as of {saved.created}.\n"
-        f"Start {node_id} with `wraft run --data {path} ...`, and the others in new directories."
+        f"Start {node_id} with `wraft run --data {path} ...`, and the others in new directories.\n"
+        f"{REPLACE_COPIES_FIRST}"
     )
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
     return write_result(options, text, member=node_id, state=saved.state, created=saved.created)

@@ -21,7 +21,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from wraft.core import MsgpackDecoder, OperationRefused
+from wraft.core import MsgpackDecoder, OperationRefused, is_keeper
 from wraft.core.journal.forcing import Survivor, force_new_cluster, has_more_than, log_end, survey
 from wraft.node.cli.subcommand import (
     InvalidArgument,
@@ -39,6 +39,9 @@ from wraft.storage.sqlite import SqliteStorage
 
 AWAITS_VOTERS: Final = (
     "Writes wait until two more members vote, or until you run `wraft members target 1`."
+)
+REPLACE_COPIES_FIRST: Final = (
+    "If you use keepers, run `wraft members keep --replace` before you start the others."
 )
 _SHOWN_COMMANDS: Final = 20
 _SHOWN_CHARACTERS: Final = 200
@@ -126,6 +129,8 @@ def run(options: argparse.Namespace) -> ExitCode:
         )
     if recovery.awaits_voters:
         tell(AWAITS_VOTERS)
+    if any(map(is_keeper, recovery.gone)):
+        tell(REPLACE_COPIES_FIRST)
     return ExitCode.DONE
 
 

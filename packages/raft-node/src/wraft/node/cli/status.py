@@ -12,7 +12,7 @@ from typing import Final
 from wraft.core import NodeId, Removed, Role, Status, is_keeper
 from wraft.core.checks import printable
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
-from wraft.core.types import generation_of
+from wraft.core.types import term_text
 from wraft.node.cli.subcommand import (
     add_member_options,
     add_request_options,
@@ -167,7 +167,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         ("member", f"{status.node_id} ({role}), process {report.pid}, up {uptime}"),
         ("cluster id", status.cluster or "none"),
         ("state", report.state),
-        ("term", _term(status)),
+        ("term", term_text(status.term)),
         ("leader", status.leader or "none"),
         ("entries", _entries(status)),
         ("snapshot", f"up to {status.snapshot_index}" if status.snapshot_index else "none"),
@@ -231,11 +231,6 @@ def _entries(status: Status) -> str:
         f"{status.last_log_index} in the log, {status.commit_index} committed, "
         f"{status.applied_index} applied"
     )
-
-
-def _term(status: Status) -> str:
-    generation = generation_of(status.term)
-    return str(status.term) + (f", generation {generation}" if generation else "")
 
 
 def _introducer(one: IntroducerStatus) -> str:

@@ -263,16 +263,20 @@ class Keep(Request[tuple[NodeId, ...]], frozen=True):
                 if self.off:
                     await transport.stop_keeping(node.admin, by=caller.by, timeout=self.timeout / 2)
                 else:
-                    await transport.keep(node.admin, replace=self.replace, by=caller.by)
+                    await transport.keep(
+                        node.admin, replace=self.replace, by=caller.by, timeout=self.timeout / 2
+                    )
         except OtherCopy as error:
             raise OperationRefused(f"{error} --replace does that.") from error
         except RaftError as error:
-            if self.replace or (self.off and voting and not node.status().keepers):
+            if self.off and voting and not node.status().keepers:
                 raise OutcomeUnknown(f"it may be done in part. Its last step: {error}") from error
             raise
         except TimeoutError:
+            deleted = ", and another copy may be deleted" if self.replace else ""
             raise OutcomeUnknown(
-                f"it was not done within {self.timeout:g} s: `wraft status` shows who votes"
+                f"it was not done within {self.timeout:g} s{deleted}:"
+                " `wraft status` shows who votes"
             ) from None
         return node.status().voters
 

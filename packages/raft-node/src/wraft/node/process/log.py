@@ -12,6 +12,7 @@ import msgspec
 from wraft.core import NodeId
 from wraft.core.checks import printable
 from wraft.core.observability import events
+from wraft.core.types import term_text
 from wraft.node.member.network import describe_keeper, explain_refusal, for_operator
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
@@ -119,11 +120,11 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
     """Return the event as a sentence."""
     match event:
         case events.RoleChanged(role, term):
-            return f"{str(role).replace('_', '-')} in term {term}"
+            return f"{str(role).replace('_', '-')} in term {term_text(term)}"
         case events.LeaderChanged(None, term):
-            return f"no leader in term {term}"
+            return f"no leader in term {term_text(term)}"
         case events.LeaderChanged(leader, term):
-            return f"{leader} is the leader in term {term}"
+            return f"{leader} is the leader in term {term_text(term)}"
         case events.MembersChanged(voters, learners, outgoing):
             return f"members: {_members(voters, learners, outgoing)}"
         case events.ConnectionsChanged(peers):

@@ -1,8 +1,7 @@
 """The invariants of elections: one leader and one vote in a term, and transfers of leadership."""
 
 from wraft.core.consensus.effects import Output
-from wraft.core.consensus.extensions.keepers import RANDOM_BITS
-from wraft.core.types import NodeId, Role, Term
+from wraft.core.types import RANDOM_BITS, NodeId, Role, Term
 from wraft.core.wire.messages import Message, RequestVote, TimeoutNow, VoteReply
 from wraft.testing.invariants.base import Durable, DurableStates, Invariant, Members, MemberView
 

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from wraft.core import is_keeper
-from wraft.core.types import GENERATION_BITS, generation_of
+from wraft.core.types import term_text
 from wraft.web import html as h
 from wraft.web.administration.membership import title_of
 from wraft.web.page.messages import Question
@@ -306,12 +306,6 @@ def _facts(status: Status, node_id: str) -> str:
     saved = "all surely saved" if commit == last else f"surely saved up to {commit}"
     more = "; may have lost more" if recovering else ""
     return f"changes up to number {last} (term {term_text(term)}), {saved}{more}"
-
-
-def term_text(term: int) -> str:
-    """A term as text. Its upper bits count how often a new cluster was forced."""
-    generation = generation_of(term)
-    return f"{term % 2**GENERATION_BITS} of generation {generation}" if generation else str(term)
 
 
 def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from wraft.core import Removed
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
+from wraft.core.types import term_text
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.transport.common.cluster_key import Durability
 from wraft.web import html as h
@@ -18,7 +19,6 @@ from wraft.web.administration.lost_majority import (
     describe_offer,
     needs_new_cluster,
     new_cluster_question,
-    term_text,
 )
 from wraft.web.administration.membership import (
     MemberAction,

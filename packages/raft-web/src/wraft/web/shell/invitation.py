@@ -16,7 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import urlsplit
 
-from wraft.core import PROCESS, RaftError, is_keeper
+from wraft.core import PROCESS, OutcomeUnknown, RaftError, is_keeper
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.keeper import OtherCopy, view_key_of
 from wraft.transport.keeper.platform import Platform, Unsupported
@@ -477,6 +477,8 @@ class Keeping:
                 self._ask_to_replace()
             except RaftError as error:
                 self._failure = f"This did not work: {error_text(error)}. Nothing is lost."
+                if isinstance(error, OutcomeUnknown):  # It may have deleted another copy.
+                    self._failure = "This did not finish. Try again. This device has lost nothing."
                 if not keeps and not self._node.status().keepers:
                     self._chose_devices = True
                     self._failure = "The server does not answer. Its copy is deleted when it does."

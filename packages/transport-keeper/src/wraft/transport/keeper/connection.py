@@ -63,6 +63,9 @@ _PROBLEM_LASTS: Final = 30.0
 """Seconds after which a problem is over. One that goes on repeats itself sooner."""
 _ROUNDS_BETWEEN_PINGS: Final = 10
 """A connection that is never silent is pinged now and then, to learn the size of the copy."""
+_MOST_CHANGES: Final = 16
+"""A connection is replaced after this many changes of `KeeperInfo`, other than its size. Each costs
+work and a line in the log, so a server must not cause them at its own pace."""
 
 _FORGED: Final = "forged"
 _NO_SPACE: Final = ("quota", "full")
@@ -197,7 +200,7 @@ class KeeperConnection:
         self._reason = ""
         """That of the problem."""
         self._reported_at = 0.0
-        self._match_index = 0
+        self._match_index = self._changes = 0
         self._inquiries: dict[FetchLog, Header | None] = {}
 
     def start(self, member: str) -> None:
@@ -317,6 +320,7 @@ class KeeperConnection:
 
     def _update(self, **changes: object) -> None:
         before, self.info = self.info, replace(self.info, **changes)
+        self._changes += self.info != replace(before, used_bytes=self.info.used_bytes)
         self._changed.set()
         self._owner.on_changed(self, before)
 
@@ -365,7 +369,7 @@ class KeeperConnection:
 
     async def _connect(self, member: str) -> None:
         """Make one connection, and use it until it ends."""
-        self._has_answered = False
+        self._has_answered, self._changes = False, 0
         async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
             signer = await signer_of(self._cluster_key, self._platform)
             view_key = await view_key_of(self._cluster_key, self._platform)
@@ -431,6 +435,8 @@ class KeeperConnection:
     async def _receive(self, socket: Socket, expected: type = object) -> frames.KeeperFrame:
         """Return the next frame that is no refusal."""
         while True:
+            if self._changes > _MOST_CHANGES:
+                raise ConnectionError
             frame = None
             with suppress(msgspec.DecodeError):
                 frame = frames.decode_keeper_frame(await socket.receive())

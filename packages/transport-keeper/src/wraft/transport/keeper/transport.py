@@ -6,7 +6,15 @@ from contextlib import asynccontextmanager
 from functools import partial
 from typing import ClassVar, Final
 
-from wraft.core import Admin, OperationRefused, RaftError, Stopped, is_keeper
+from wraft.core import (
+    Admin,
+    NoLeader,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+    Stopped,
+    is_keeper,
+)
 from wraft.core.consensus.membership.other_clusters import are_separate
 from wraft.core.keeper import KeeperRequest
 from wraft.core.wire.codec import decode_any_message, decode_header
@@ -213,12 +221,14 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         a majority. The leader must be connected to the same keepers.
 
         :param admin: that of this transport's node
-        :param replace: delete the copies of another cluster of this key, with all their writes
+        :param replace: delete the copies of another cluster of this key, with all their writes.
+            Nothing is deleted unless this cluster has a leader
         :param by: who asks, as for `Admin`
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
         :raises OtherCopy: a keeper has such a copy; nothing was changed
         :raises OperationRefused: a keeper refuses or does not answer; no voter was changed
-        :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`
+        :raises OutcomeUnknown: also for any failure after it has begun to delete a copy
+        :raises NoLeader, Stopped: see `Admin.set_keepers`
         """
         mesh = self._running()
         others = []
@@ -228,19 +238,30 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             if copy is not None and _is_other(mesh.header, copy[1]):
                 _check_replaceable(keeper, mesh.header, copy[1], replace=replace)
                 others.append((keeper, copy[0]))
-        for keeper, keeper_id in others:
-            async with _answer_of(keeper, timeout):
-                await keeper.delete_copy(keeper_id)
-        ids = []
-        for keeper in mesh.keepers:
-            async with _answer_of(keeper, timeout):
-                ids.append(await keeper.create_copy())
+        if others:
+            try:
+                await admin.confirm_leader(timeout=timeout)
+            except NoLeader as error:
+                raise NoLeader("this cluster has no leader, so no copy was deleted") from error
         try:
+            for keeper, keeper_id in others:
+                async with _answer_of(keeper, timeout):
+                    await keeper.delete_copy(keeper_id)
+            ids = []
+            for keeper in mesh.keepers:
+                async with _answer_of(keeper, timeout):
+                    ids.append(await keeper.create_copy())
             await admin.set_keepers(ids, by=by)
-        except OperationRefused as error:
-            problems = [info.problem for info in self.keepers if info.problem]
-            if problems:  # It knows only that a keeper was too slow.
-                raise OperationRefused(problems[0]) from error
+        except RaftError as error:
+            # A refusal of `set_keepers` says only that a keeper was too slow.
+            problem = next((info.problem for info in self.keepers if info.problem), None)
+            if others:
+                raise OutcomeUnknown(
+                    "The other copy may already be deleted, but the change did not finish."
+                    f" Repeat it. Its last step: {problem or error}"
+                ) from error
+            if problem and isinstance(error, OperationRefused):
+                raise OperationRefused(problem) from error
             raise
 
     async def stop_keeping(

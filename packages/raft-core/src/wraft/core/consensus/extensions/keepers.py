@@ -21,10 +21,9 @@ from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgr
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import Diverged
-from wraft.core.types import GENERATION_BITS, Index, NodeId, Term, is_keeper
+from wraft.core.types import GENERATION_BITS, RANDOM_BITS, Index, NodeId, Term, is_keeper
 from wraft.core.wire.messages import AppendEntries, FetchLog
 
-RANDOM_BITS: Final = 28
 ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
 """The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
 
