@@ -22,9 +22,9 @@ from typing import Any, Final, Protocol
 
 from bench.load.recorder import Phase, Recorder
 from bench.measurement.histogram import Histogram
-from bench.measurement.history import History, Outcome
+from bench.measurement.history import History, Operation, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
-from bench.state import KEYS, BenchState, Put, value_length
+from bench.state import KEYS, Put, value_length
 from wraft.core import (
     CommandFailed,
     NoLeader,
@@ -133,7 +133,6 @@ class Load:
         self._reads = plan.reads
         self._random = (rng or Random()).random  # noqa: S311  (a share, no secret)
         self._tail = tag.ljust(value_length(plan.payload) - 12, ".")
-        self._mask = self.history.mask
         count = plan.outstanding if plan.loop == "closed" else MAX_OUTSTANDING
         self._slots = [_Slot(self._on_answer) for _ in range(count)]
         self._idle = self._slots[::-1]
@@ -210,8 +209,8 @@ class Load:
         self.recorder.end_interval(self._clock())
         self.recorder.phase = Phase.OVER
         for slot in self._slots:
-            if slot.number and slot.value is not None and not slot.number & self.history.mask:
-                self.history.add_failed_write(slot.number, slot.called, slot.value, Outcome.UNKNOWN)
+            if slot.number and slot.value is not None:
+                self._record(slot.number, slot, Outcome.UNKNOWN)
         self._ended()
 
     # --- starting operations -------------------------------------------------------------------
@@ -291,7 +290,7 @@ class Load:
         self.started = number = self.started + 1
         slot.number = number
         slot.intended = intended
-        if not number & self._mask:
+        if not number & self.history.mask:
             slot.called = self.history.next_event()
         self.outstanding += 1
         try:
@@ -344,14 +343,14 @@ class Load:
             (recorder.read_seconds if slot.value is None else recorder.write_seconds).append(
                 latency
             )
-            if not number & self._mask:
-                self._record(number, slot, answer)
+            if not number & self.history.mask:
+                self._record(number, slot, Outcome.DONE, answer)
         if failed or not self._chained:
             self._reuse(number, slot, now, failed=failed)
         elif self._starting:
             self._idle.append(slot)
         elif now < self._slice_ends:
-            if now > self._slice_ends - SLICE / 2:
+            if now > self._slice_ends - SLICE / 2 and not self._turn_requested:
                 self._request_turn()
             self._starting = True
             self._start(slot, now)
@@ -378,20 +377,22 @@ class Load:
             self._idle.append(slot)
             self._fill(now)
 
-    def _record(self, number: int, slot: _Slot, answer: Any) -> None:
-        if slot.value is not None:
-            self.history.add_write(number, slot.called, slot.value, answer)
-        else:
-            state: BenchState = answer
-            self.history.add_read(number, slot.called, state.writes, state.read(number % KEYS))
-        self._mask = self.history.mask
+    def _record(self, number: int, slot: _Slot, outcome: Outcome, answer: Any = 0) -> None:
+        """Add an operation to the history. `answer` is the number of a write, or a read's state."""
+        key, seen = number % KEYS, None
+        if slot.value is None:
+            answer, seen = answer.writes, answer.read(key)
+        history = self.history
+        returned = history.next_event()
+        history.add(
+            Operation(number, key, slot.called, returned, outcome, slot.value, answer, seen)
+        )
 
     def _record_failure(self, number: int, slot: _Slot, error: RaftError) -> None:
         self.recorder.failures.add_error(type(error).__name__)
-        if slot.value is not None and not number & self._mask:
+        if slot.value is not None:
             outcome = Outcome.REFUSED if isinstance(error, _REFUSED) else Outcome.UNKNOWN
-            self.history.add_failed_write(number, slot.called, slot.value, outcome)
-            self._mask = self.history.mask
+            self._record(number, slot, outcome)
         if isinstance(error, _FATAL) and not self._halted:
             # Finish later: the other outstanding operations are about to fail, too, and count.
             self._halted = True

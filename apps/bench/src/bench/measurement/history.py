@@ -8,11 +8,12 @@ is full, it drops half of the keys, and with one key left half of the operations
 from __future__ import annotations
 
 from enum import StrEnum
+from itertools import count
 from typing import Final
 
 from msgspec import Struct
 
-from bench.state import KEYS, Register
+from bench.state import Register
 
 MAX_OPERATIONS: Final = 8192
 """The size of the sample. A page checks it in some tens of milliseconds."""
@@ -56,31 +57,13 @@ class History:
         """Record an operation if `number & mask == 0`. The mask only ever gains bits."""
         self.operations: list[Operation] = []
         self._limit = limit
-        self._events = 0
+        self.next_event = count(1).__next__
+        """Returns the number of an event that happens now."""
 
-    def next_event(self) -> int:
-        """Return the number of an event that happens now."""
-        self._events += 1
-        return self._events
-
-    def add_write(self, number: int, called: int, value: str, write: int) -> None:
-        """Record an acknowledged write, called at the event `called`, the `write`th of all."""
-        self._add(
-            Operation(number, number % KEYS, called, self.next_event(), Outcome.DONE, value, write)
-        )
-
-    def add_failed_write(self, number: int, called: int, value: str, outcome: Outcome) -> None:
-        """Record a write that was not acknowledged."""
-        self._add(Operation(number, number % KEYS, called, self.next_event(), outcome, value, 0))
-
-    def add_read(self, number: int, called: int, writes: int, seen: Register | None) -> None:
-        """Record a read that saw the state after `writes` writes."""
-        event = self.next_event()
-        self._add(Operation(number, number % KEYS, called, event, Outcome.DONE, None, writes, seen))
-
-    def _add(self, operation: Operation) -> None:
+    def add(self, operation: Operation) -> None:
+        """Record an operation that has ended."""
         if operation.number & self.mask:
-            return  # the mask has changed since the operation started
+            return
         self.operations.append(operation)
         if len(self.operations) > self._limit:
             self.mask = mask = self.mask * 2 + 1
