@@ -200,7 +200,8 @@ def check_messages(*members: SimulatedMember) -> None:
     """Check that a message of each member arrives at each other one."""
     pairs = list(itertools.permutations(members, 2))
     before = [len(receiver.received[sender.member]) for sender, receiver in pairs]
-    assert all(sender.mesh.send(receiver.member, b"hello") for sender, receiver in pairs)
+    for sender, receiver in pairs:
+        assert sender.mesh.connected[receiver.member].send(b"hello")
     members[0].network.clock.run_for(0.1)
     after = [len(receiver.received[sender.member]) for sender, receiver in pairs]
     assert after == [count + 1 for count in before]

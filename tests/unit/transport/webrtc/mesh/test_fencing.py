@@ -300,7 +300,8 @@ def test_a_clone_is_reported_before_the_first_message(name: str, other: str) -> 
     clone = SimulatedMember(network, name, incarnation=6, earlier_nonces=OTHER_START).start()
 
     def send_repeatedly() -> None:
-        peer.mesh.send(name, b"a message")
+        if link := peer.mesh.connected.get(name):
+            link.send(b"a message")
         network.clock.after(0.001, send_repeatedly)
 
     send_repeatedly()

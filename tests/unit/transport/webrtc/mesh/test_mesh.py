@@ -108,7 +108,7 @@ def test_a_stopped_member_is_lost_at_once_and_calls_nothing_any_more() -> None:
     two.mesh.stop()
     network.clock.wait_for(lambda: all_connected([one, three]), within=0.1)
     assert one.losses() == [(TWO, LossReason.BYE)]
-    assert not two.mesh.send(ONE, b"hello")
+    assert ONE not in two.mesh.connected
     network.clock.run_until(60)
     assert PeerLeft(TWO, "left") in one.events
     assert len(two.events) == events
@@ -144,7 +144,7 @@ def test_any_callback_may_stop_the_mesh_and_is_the_last_one(number: int) -> None
     network.clock.run_until(60)
     assert one.callbacks == number
     assert all_connected([two, three])
-    assert not one.mesh.send(TWO, b"hello")
+    assert TWO not in one.mesh.connected
 
 
 # ----------------------------------------------------------------------------------- the introducer

@@ -1,30 +1,24 @@
 """What the transports of all networks share: their arguments, the incarnation, and `send`."""
 
 import re
-from collections.abc import Callable
-from typing import Final, Generic, Protocol, TypeVar
+from collections.abc import Callable, Mapping
+from typing import Final, Generic, TypeVar
 
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import IncarnationHistory
+from wraft.transport.common.link import Link
 from wraft.transport.common.member_id import is_member_id
 
 _NONCE: Final = re.compile("[0-9a-f]{16}")
 
 
-class Mesh(Protocol):
-    """The connections to all peers."""
-
-    def send(self, peer: str, payload: bytes, /) -> bool:
-        """See `MemberTransport.send`."""
-
-
-MeshT = TypeVar("MeshT", bound=Mesh)
+MeshT = TypeVar("MeshT")
 EventT = TypeVar("EventT")
 
 
 class MemberTransport(Generic[MeshT, EventT]):
-    """A transport of wraft.core. Subclasses add `start`, which sets `_mesh`, and `stop`.
+    """A wraft.core transport. Subclasses add `start`, which sets `_mesh` and `_links`, and `stop`.
 
     :param cluster_key: 32 lower-case hexadecimal digits
     :param on_event: called with each event; must not raise
@@ -42,6 +36,8 @@ class MemberTransport(Generic[MeshT, EventT]):
         self._cluster_key = cluster_key
         self._on_event = on_event or _ignore
         self._mesh: MeshT | None = None
+        self._links: Mapping[str, Link] = {}
+        """The mesh's table of connected peers."""
         self._history: IncarnationHistory | None = None
         self._superseded = _do_nothing
         self.max_payload = max_payload
@@ -100,7 +96,8 @@ class MemberTransport(Generic[MeshT, EventT]):
             raise ValueError(
                 f"the payload has {len(payload)} bytes, but at most {self.max_payload} are allowed"
             )
-        return self._mesh is not None and self._mesh.send(peer, payload)
+        link = self._links.get(peer)
+        return link is not None and link.send(payload)
 
 
 def _ignore(_event: object) -> None:

@@ -149,11 +149,6 @@ class Relay(LinkTable[RelayChannel]):  # type: ignore[type-var]
         self._was_excluded: frozenset[str] = frozenset()
         self._rounds = 0
 
-    def send(self, peer: str, payload: bytes) -> bool:
-        """Send a message to a member."""
-        link = self.connected.get(peer)
-        return link is not None and link.send(payload)
-
     def update(self) -> None:
         """End the links that have lost their route, and offer the missing ones."""
         for channel in list(self.current.values()):

@@ -119,8 +119,14 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             settings=self._settings,
         )
         mesh.relay.excluded = self._excluded
-        self._mesh = mesh
+        self._mesh, self._links = mesh, mesh.relay.connected
         mesh.start(node_id)
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message to a keeper, or relay it to a member. See `MemberTransport.send`."""
+        if self._mesh is not None and is_keeper(peer) and len(payload) <= self.max_payload:
+            return self._mesh.send_to_keeper(peer, payload)
+        return super().send(peer, payload)
 
     def _make_connections(self, owner: Owner) -> list[KeeperConnection]:
         return [
@@ -370,9 +376,7 @@ class _Mesh(Owner):
             for keeper in self.keepers:
                 keeper.close()
 
-    def send(self, peer: str, payload: bytes, /) -> bool:
-        if not is_keeper(peer):
-            return self.relay.send(peer, payload)
+    def send_to_keeper(self, peer: str, payload: bytes) -> bool:
         keeper = self.copies.get(peer)
         if keeper is None:
             return False

@@ -92,17 +92,19 @@ class TlsConnection(asyncio.Protocol):
 
     # ------------------------------------------------------------------------------- what it is for
 
-    def transmit(self, frame: bytes) -> bool:
+    def transmit(self, frame: bytes, flags: int = 0) -> bool:
         """Send a frame. False: the connection is closed."""
         if self._is_closed or self._transport.is_closing():
             return False
-        self._write(LENGTH.pack(len(frame)) + frame)
+        data = LENGTH.pack(flags | len(frame)) + frame
+        while data:  # OpenSSL takes one record at a time.
+            data = data[self._encrypt(data) :]
+        self._transport.write(self._outgoing.read())
         return True
 
     def send_control(self, frame: bytes) -> None:
         """Send a control frame."""
-        if not self._is_closed:
-            self._write(LENGTH.pack(CONTROL | len(frame)) + frame)
+        self.transmit(frame, CONTROL)
 
     def buffered(self) -> int:
         """Return the bytes that `transmit` has taken and the kernel has not."""
@@ -249,13 +251,6 @@ class TlsConnection(asyncio.Protocol):
             own + self._contexts.fingerprint + handshake,
             other + fingerprint_of_peer(tls) + handshake,
         )
-
-    def _write(self, data: bytes) -> None:
-        sent = self._encrypt(data)
-        while sent < len(data):  # OpenSSL takes one record at a time.
-            data = data[sent:]
-            sent = self._encrypt(data)
-        self._transport.write(self._outgoing.read())
 
     def _flush(self) -> None:
         if self._outgoing.pending:

@@ -112,11 +112,6 @@ class Mesh:
         self.book.set_own(own_addresses.known)
         self.tick()
 
-    def send(self, peer: str, payload: bytes) -> bool:
-        """Send a message. False: the peer is not connected, or too much waits already."""
-        link = self._connected.get(peer)
-        return link is not None and link.send(payload)
-
     def on_interest_changed(self) -> None:
         """Tell the peers that `interest` has changed."""
         for peering in self._peerings.values():

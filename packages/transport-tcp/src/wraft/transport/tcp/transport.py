@@ -107,7 +107,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             listener = Listener(self._listen, lambda: mesh.make_connection(server=True))
             await listener.start()
             self._listener, self.port = listener, listener.port
-        self._mesh = mesh
+        self._mesh, self._links = mesh, mesh.links.connected
         mesh.start(self._own_addresses())
 
     def _own_addresses(self) -> OwnAddresses:

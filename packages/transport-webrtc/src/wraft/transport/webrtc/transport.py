@@ -107,6 +107,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
             ice_servers=self._ice_servers,
             settings=self._settings,
         )
+        self._links = self._mesh.connected
         self.choose_peers(self._needed, accept_others=self._accepts_others)
         self.exclude_peers(self._excluded)
         self._mesh.start()

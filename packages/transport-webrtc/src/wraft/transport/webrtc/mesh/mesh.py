@@ -106,7 +106,8 @@ class Mesh:
             settings=settings,
             on_ended=self._schedule,
         )
-        self._connected = self._links.connected
+        self.connected = self._links.connected
+        """The links that are ready for messages."""
         self._next_tick: float | None = None
 
     @property
@@ -121,11 +122,6 @@ class Mesh:
             introducer.connect()
         self._schedule()
 
-    def send(self, peer: str, payload: bytes) -> bool:
-        """Send a message. False: the peer is not connected, or too much waits already."""
-        link = self._connected.get(peer)
-        return link is not None and link.send(payload)
-
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to these peers only: see `MeshTransport.choose_peers`."""
         actions = self._negotiator.choose(self._clock(), needed, accept_others=accept_others)
@@ -139,7 +135,7 @@ class Mesh:
 
     def drop(self, peer: str) -> bool:
         """End the link to a peer as if it had failed. False: there is none."""
-        link = self._connected.get(peer)
+        link = self.connected.get(peer)
         if link is not None:
             link.end(LossReason.CLOSED, "dropped on request")
         return link is not None
