@@ -81,15 +81,17 @@ MUTANTS: tuple[Mutant, ...] = (
         "the first write that fails is acknowledged",
         "test_a_full_disk_fails_writes_and_keeps_acknowledged_data",
         "storage/sqlite/storage.py",
-        "checkpoint, records)\n        return self._problem",
-        "checkpoint, records)\n        return None",
+        "self._problem = storage_error(error, self._database.path)\n            self._call",
+        "self._problem = storage_error(error, self._database.path)\n"
+        "                    self._call_in_loop(self._finish, dones, None)\n"
+        "                    return job is not None\n            self._call",
     ),
     Mutant(
         "SQLite writes again after a refused record",
         "test_a_full_disk_fails_writes_and_keeps_acknowledged_data",
         "storage/sqlite/storage.py",
-        "        if self._problem is not None:\n            return self._problem\n",
-        "",
+        "            if self._problem is None:\n",
+        "            self._problem = None\n            if True:\n",
     ),
     Mutant(
         "IndexedDB writes with relaxed durability",

@@ -143,7 +143,8 @@ class IndexedDbStorage:
         :param sync: has no effect, because every transaction is durable
         :raises TypeError: `record` is not bytes. Nothing is stored, and `done` is not called
         """
-        _check_record(record)
+        if not isinstance(record, bytes):
+            raise _not_bytes(record)
         if self._problem is not None:
             done(self._problem)
             return
@@ -153,7 +154,8 @@ class IndexedDbStorage:
 
     def checkpoint(self, record: bytes, done: Done) -> None:
         """Replace everything stored before by one record. Calls `done` as `append` does."""
-        _check_record(record)
+        if not isinstance(record, bytes):
+            raise _not_bytes(record)
         if self._problem is not None:
             done(self._problem)
             return
@@ -223,9 +225,6 @@ class IndexedDbStorage:
             return
         self._last = last
         self._running = transaction, self._dones
-        self._clear_waiting()
-
-    def _clear_waiting(self) -> None:
         self._checkpoint, self._records, self._dones = None, [], []
 
     def _put_checkpoint(self, store: Any, content: bytes, last: int) -> int:
@@ -252,7 +251,8 @@ class IndexedDbStorage:
             self._running = None
         if self._dones:
             self._begin()
-        self._check_idle()
+        elif self._idle is not None:
+            self._idle.set()
 
     def _fail(self, error: StorageError) -> None:
         """Fail everything that is not acknowledged, and every later write."""
@@ -263,12 +263,9 @@ class IndexedDbStorage:
             transaction, dones = self._running
             transaction.oncomplete = self._running = None
             refused = dones + refused
-        self._clear_waiting()
+        self._checkpoint, self._records, self._dones = None, [], []
         call_each(refused, error)
-        self._check_idle()
-
-    def _check_idle(self) -> None:
-        if self._idle is not None and not self._running and not self._dones:
+        if self._idle is not None:
             self._idle.set()
 
     def _lose(self, error: StorageError) -> None:
@@ -278,9 +275,8 @@ class IndexedDbStorage:
             self._on_lost(error)
 
 
-def _check_record(record: bytes) -> None:
-    if not isinstance(record, bytes):
-        raise TypeError(f"record must be bytes, not {type(record).__name__}")
+def _not_bytes(record: object) -> TypeError:
+    return TypeError(f"record must be bytes, not {type(record).__name__}")
 
 
 T = TypeVar("T")

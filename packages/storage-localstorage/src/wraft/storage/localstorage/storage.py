@@ -141,19 +141,19 @@ class LocalStorage:
         :param sync: has no effect here. `done` never means that the record is on the disk
         :raises TypeError: `record` is not bytes. Nothing is stored, and `done` is not called
         """
-        _check_record(record)
-        problem = self._problem
-        if problem is None:
+        if not isinstance(record, bytes):
+            raise _not_bytes(record)
+        if self._problem is None:
             sequence = self._last + 1
             try:
                 if self._records.append(sequence, record):
                     self._last = sequence
                     self.used += self._key_units + len(record)
                 else:
-                    problem = self._problem = self._altered()
+                    self._problem = self._altered()
             except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-                problem = self._problem = storage_error(error)
-        done(problem)
+                self._problem = storage_error(error)
+        done(self._problem)
 
     def checkpoint(self, record: bytes, done: Done) -> None:
         """Replace everything stored before by one record. Calls `done` as `append` does.
@@ -161,7 +161,8 @@ class LocalStorage:
         Blocks the page for about 5 microseconds for each record that it replaces, and for ten times
         as long if the records must be packed first.
         """
-        _check_record(record)
+        if not isinstance(record, bytes):
+            raise _not_bytes(record)
         if self._problem is None:
             try:
                 if self._get(self._owner_key) == self._token:
@@ -276,9 +277,8 @@ class LocalStorage:
         return StorageError(f"{what}, so this window has stopped writing. {advice}.")
 
 
-def _check_record(record: bytes) -> None:
-    if not isinstance(record, bytes):
-        raise TypeError(f"record must be bytes, not {type(record).__name__}")
+def _not_bytes(record: object) -> TypeError:
+    return TypeError(f"record must be bytes, not {type(record).__name__}")
 
 
 # --- writing and removing records ----------------------------------------------------------------

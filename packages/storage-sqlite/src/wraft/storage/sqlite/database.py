@@ -59,6 +59,7 @@ class Database:
     def __init__(self, path: Path, cluster_name: str, node_id: str | None) -> None:
         self.path = path
         self._log = path.with_name(f"{path.name}-wal")
+        self._log_path = str(self._log)  # Converting a Path would add two calls to each commit.
         self._last = 0
         """The number of the newest record."""
         self._log_size = 0
@@ -104,34 +105,32 @@ class Database:
 
         Also empties the log, so that no old frames follow the new ones.
 
-        :raises StorageError: the file cannot be written
+        :raises sqlite3.Error: the file cannot be written
         """
         self._needs_log = True
-        with translated(self.path):
-            self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
-            self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+        self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
+        self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
 
     def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
         """Write a checkpoint, if given, and then records, in one durable commit.
 
-        :raises StorageError: nothing of it is stored
+        :raises StorageError, sqlite3.Error: nothing of it is stored
         """
-        with translated(self.path):
-            # `access` and not `stat` for the log. Since Linux 6.13, a file whose times were read
-            # stores the time of its next write exactly, which costs some file systems one more
-            # write in each commit.
-            if not self._lock.is_valid() or not os.access(self._log, os.F_OK):
-                raise StorageError(
-                    f"The journal {self.path} or its -wal was removed or replaced, so this member "
-                    "has stopped writing. Put the files back, or start again as a new member."
-                )
-            if checkpoint is None and len(records) <= ROWS:
-                # One statement is a transaction by itself, without BEGIN and COMMIT.
-                insert_records(self._connection, self._last + 1, records)
-            else:
-                self._write_transaction(checkpoint, records)
-            self._last += len(records)
-            self._log_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
+        # `access` and not `stat` for the log. Since Linux 6.13, a file whose times were read stores
+        # the time of its next write exactly, which costs some file systems one more write in each
+        # commit.
+        if not self._lock.is_valid() or not os.access(self._log_path, os.F_OK):
+            raise StorageError(
+                f"The journal {self.path} or its -wal was removed or replaced, so this member "
+                "has stopped writing. Put the files back, or start again as a new member."
+            )
+        if checkpoint is None and len(records) <= ROWS:
+            # One statement is a transaction by itself, without BEGIN and COMMIT.
+            insert_records(self._connection, self._last + 1, records)
+        else:
+            self._write_transaction(checkpoint, records)
+        self._last += len(records)
+        self._log_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
 
     @property
     def is_open(self) -> bool:
@@ -267,8 +266,8 @@ class JournalLock:
     __slots__ = ("_inode", "_lock", "_path")
 
     def __init__(self, path: Path) -> None:
-        self._path = path
-        self._inode = _inode(path)
+        self._path = str(path)
+        self._inode = _inode(self._path)
         if self._inode in _locked:
             raise in_use(path)
         # Another thread releases it. A soft lock would outlast a killed process.
@@ -299,8 +298,8 @@ class JournalLock:
         self._lock.release()
 
 
-def _inode(path: Path) -> tuple[int, int]:
-    found = path.stat()
+def _inode(path: str) -> tuple[int, int]:
+    found = os.stat(path)  # noqa: PTH116  each commit calls it, and Path adds three calls
     return found.st_dev, found.st_ino
 
 

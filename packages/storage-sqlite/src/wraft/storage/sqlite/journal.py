@@ -9,7 +9,7 @@ import os
 import secrets
 import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from struct import pack
 from zlib import crc32
@@ -261,20 +261,15 @@ class DamageFound(Exception):
     """Data in the file is missing or changed. The message says which."""
 
 
-class translated:  # noqa: N801  it reads as a statement
-    """Context manager: each error inside becomes a `StorageError` about the file `path`."""
-
-    def __init__(self, path: Path) -> None:
-        self._path = path
-
-    def __enter__(self) -> None:
-        pass
-
-    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        if isinstance(error, DamageFound):
-            raise damaged(self._path, str(error)) from None
-        if isinstance(error, sqlite3.Error | OSError | UnicodeError):
-            raise storage_error(error, self._path) from error
+@contextmanager
+def translated(path: Path) -> Iterator[None]:
+    """Convert each error in the block to a `StorageError` about the file `path`."""
+    try:
+        yield
+    except DamageFound as error:
+        raise damaged(path, str(error)) from None
+    except (sqlite3.Error, OSError, UnicodeError) as error:
+        raise storage_error(error, path) from error
 
 
 def storage_error(error: Exception, path: Path) -> StorageError:

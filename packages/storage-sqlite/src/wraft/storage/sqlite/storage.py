@@ -7,7 +7,6 @@ import threading
 import warnings
 from collections import deque
 from collections.abc import Callable
-from contextlib import suppress
 from pathlib import Path
 from queue import SimpleQueue
 from typing import TypeVar
@@ -245,58 +244,47 @@ class Writer:
             self._call_in_loop(_resolve, self.stopped, None)
 
     def _serve(self) -> None:
-        self._problem = self._attempt(self._database.start_writing)
+        try:
+            self._database.start_writing()
+        except Exception as error:  # noqa: BLE001  each `done` receives it
+            self._problem = storage_error(error, self._database.path)
         while self._write_next():
             pass
 
     def _write_next(self) -> bool:
-        """Wait for jobs and write them. Return whether there may be more.
+        """Wait for jobs and write them in one commit. Return whether there may be more.
 
         While it waits, the thread must refer to no earlier job: its `done` may lead to the storage,
         which could never be collected.
         """
-        queue = self._queue
-        batch: list[Job] = []
-        job = queue.get()
-        while job is not None:
-            batch.append(job)
-            if not queue.qsize():
+        checkpoint: bytes | None = None
+        records: list[bytes] = []
+        dones: list[Done] = []
+        while (job := self._queue.get()) is not None:
+            dones.append(job.done)
+            if job.is_checkpoint:
+                # It replaces the records before it, so they need not be written.
+                checkpoint, records = job.content, []
+            else:
+                records.append(job.content)
+            if self._queue.empty():
                 break
-            job = queue.get_nowait()
-        if batch:
-            problem = self._write(batch)
-            self._call_in_loop(self._finish, [one.done for one in batch], problem)
+        if dones:
+            if self._problem is None:
+                try:
+                    self._database.write(checkpoint, records)
+                except Exception as error:  # noqa: BLE001  each `done` receives it
+                    self._problem = storage_error(error, self._database.path)
+            self._call_in_loop(self._finish, dones, self._problem)
             if self._database.is_log_long:
                 self._database.merge_log()
         return job is not None
 
-    def _write(self, batch: list[Job]) -> StorageError | None:
-        """Write all jobs in one commit. Return the error of this commit or an earlier one."""
-        if self._problem is not None:
-            return self._problem
-        checkpoint: bytes | None = None
-        records: list[bytes] = []
-        for job in batch:
-            if job.is_checkpoint:
-                # It replaces the records before it, so they need not be written.
-                checkpoint = job.content
-                records = []
-            else:
-                records.append(job.content)
-        self._problem = self._attempt(self._database.write, checkpoint, records)
-        return self._problem
-
-    def _attempt(self, change: Callable[..., None], *arguments: object) -> StorageError | None:
-        try:
-            change(*arguments)
-        except Exception as error:  # noqa: BLE001  each `done` receives it
-            return storage_error(error, self._database.path)
-        return None
-
     def _call_in_loop(self, callback: Callable[..., None], *arguments: object) -> None:
-        # If the event loop is closed, no caller is left.
-        with suppress(RuntimeError):
+        try:
             self._loop.call_soon_threadsafe(callback, *arguments)
+        except RuntimeError:
+            return  # The event loop is closed, so no caller is left.
 
 
 def _resolve(future: asyncio.Future[_T], result: _T) -> None:
