@@ -117,36 +117,37 @@ def faults_affect_the_member_of_their_window(bench: Cluster) -> None:
     message = followers[0].by_id("fault-message")
     expect(message).to_have_text(re.compile(r"wraft\d is the leader now\."))
 
-    frozen = bench.wait_for_leader(bench.windows)
-    others = [window for window in bench.windows if window is not frozen]
-    frozen.by_id("freeze-seconds").fill("long")
-    frozen.by_id("freeze").click()
-    expect(frozen.page.locator("#bench-freeze-problem")).to_have_text(
+    isolated = bench.wait_for_leader(bench.windows)
+    others = [window for window in bench.windows if window is not isolated]
+    isolated.by_id("isolate-seconds").fill("long")
+    isolated.by_id("isolate").click()
+    expect(isolated.page.locator("#bench-isolate-problem")).to_have_text(
         "Seconds must be a number, not 'long'."
     )
-    frozen.by_id("freeze-seconds").fill("120")
-    frozen.by_id("freeze").click()
-    expect(frozen.by_id("countdown")).to_contain_text("Frozen for")
+    isolated.by_id("isolate-seconds").fill("120")
+    isolated.by_id("isolate").click()
+    expect(isolated.by_id("countdown")).to_contain_text("Isolated for")
     bench.wait_for_leader(others)
-    assert frozen.role == "leader"  # it receives nothing of the election
-    frozen.by_id("freeze-seconds").fill("0.1")
-    frozen.by_id("freeze").click()
-    expect(frozen.by_id("role")).to_have_text("follower")
-    expect(frozen.by_id("countdown")).to_be_empty()
+    expect(isolated.by_id("drop-link")).to_have_count(0)
+    isolated.by_id("isolate-seconds").fill("0.1")
+    isolated.by_id("isolate").click()
+    expect(isolated.by_id("drop-link")).to_have_count(2)
+    expect(isolated.by_id("role")).to_have_text("follower")
+    expect(isolated.by_id("countdown")).to_be_empty()
 
-    frozen.page.evaluate(COUNT_CONNECTIONS)
-    frozen.by_id("drop-link").first.click()
-    expect(frozen.by_id("fault-message")).to_contain_text("was dropped")
-    frozen.page.wait_for_function("connections > 0")  # it may reconnect at once
-    expect(frozen.by_id("drop-link")).to_have_count(2)
+    isolated.page.evaluate(COUNT_CONNECTIONS)
+    isolated.by_id("drop-link").first.click()
+    expect(isolated.by_id("fault-message")).to_contain_text("was dropped")
+    isolated.page.wait_for_function("connections > 0")  # it may reconnect at once
+    expect(isolated.by_id("drop-link")).to_have_count(2)
 
-    frozen.by_id("leave").click()
-    frozen.wait_for("error")
-    expect(frozen.page.get_by_text("This device has stopped")).to_be_visible()
-    expect(_card(others[0], _name(frozen))).to_contain_text("not connected")
-    frozen.page.get_by_role("button", name="Continue").click()
-    frozen.wait_for("running")
-    expect(_card(others[0], _name(frozen))).not_to_contain_text("not connected")
+    isolated.by_id("leave").click()
+    isolated.wait_for("error")
+    expect(isolated.page.get_by_text("This device has stopped")).to_be_visible()
+    expect(_card(others[0], _name(isolated))).to_contain_text("not connected")
+    isolated.page.get_by_role("button", name="Continue").click()
+    isolated.wait_for("running")
+    expect(_card(others[0], _name(isolated))).not_to_contain_text("not connected")
 
 
 def _name(window: Window) -> str:

@@ -6,7 +6,7 @@ from bench.view_models.form import (
     PRESETS,
     Preset,
     read_form,
-    read_freeze_seconds,
+    read_isolation_seconds,
     selected_preset,
 )
 
@@ -49,10 +49,10 @@ def test_a_preset_is_valid_and_is_shown_as_selected(preset: Preset) -> None:
     assert selected_preset(texts(outstanding="77")) is None
 
 
-def test_a_member_can_be_frozen_for_two_minutes_at_most() -> None:
-    assert read_freeze_seconds(" 0.5 ") == 0.5
+def test_a_member_can_be_isolated_for_two_minutes_at_most() -> None:
+    assert read_isolation_seconds(" 0.5 ") == 0.5
     with pytest.raises(ValueError, match="Seconds must be a number, not 'long'"):
-        read_freeze_seconds("long")
+        read_isolation_seconds("long")
     for text in ("0", "121", "nan"):
         with pytest.raises(ValueError, match=f"Seconds must be 0.1 to 120, not {text}"):
-            read_freeze_seconds(text)
+            read_isolation_seconds(text)

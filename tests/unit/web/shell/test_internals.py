@@ -6,14 +6,18 @@ from typing import Any
 import anyio
 import pytest
 
-from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.common.cluster_key import Durability
 from wraft.transport.webrtc import NetworkPath
-from wraft.web.internals import FreezableTransport, Internals, Link
+from wraft.web.internals import Internals, Link
 
 
 class Transport:
+    excluded = frozenset[str]()
+
+    def exclude_peers(self, peers: frozenset[str]) -> None:
+        self.excluded = peers
+
     def stats(self) -> dict[str, PeerStats]:
         return {"b": PeerStats(PeerState.CONNECTED, 5, 0.25), "c": PeerStats(PeerState.WAITING)}
 
@@ -41,17 +45,9 @@ class Window:
     """Internals with fake parts below."""
 
     def __init__(self) -> None:
-        self.freezable = FreezableTransport(MemoryNetwork().transport(), anyio.current_time)
-        self.stopped = False
-        parts: Any = {"transport": Transport(), "storage": Storage()}
-        node: Any = Node()
-        self.internals = Internals(
-            node, freezable=self.freezable, durability=Durability.DISK, stop=self._stop, **parts
-        )
-
-    def _stop(self) -> None:
-        assert not self.freezable.frozen, "a frozen member would wait forever"
-        self.stopped = True
+        self.transport = Transport()
+        parts: Any = {"node": Node(), "transport": self.transport, "storage": Storage()}
+        self.internals = Internals(durability=Durability.DISK, stop=lambda: None, **parts)
 
 
 @pytest.fixture
@@ -69,18 +65,12 @@ async def test_an_app_gets_plain_values(window: Window) -> None:
     assert (internals.drop_link("b"), internals.drop_link("c")) == (True, False)
 
 
-async def test_a_frozen_member_resumes_after_the_time_of_the_last_call(window: Window) -> None:
-    window.internals.freeze(0.001)
-    window.internals.freeze(1000)
-    await anyio.sleep(0.01)
-    assert window.freezable.frozen
-    assert window.internals.frozen_for > 900
-    window.internals.freeze(0.001)
-    await anyio.sleep(0.01)
-    assert (window.freezable.frozen, window.internals.frozen_for) == (False, 0)
-
-
-async def test_a_frozen_member_resumes_to_stop(window: Window) -> None:
-    window.internals.freeze(1000)
-    window.internals.stop()
-    assert (window.stopped, window.internals.frozen_for) == (True, 0)
+async def test_isolation_ends_after_the_time_of_the_last_call(window: Window) -> None:
+    window.internals.isolate(1)
+    window.internals.isolate(1000)
+    await anyio.sleep(10)
+    assert window.transport.excluded == {"b", "c"}
+    assert round(window.internals.isolated_for) == 990
+    window.internals.isolate(1)
+    await anyio.sleep(2)
+    assert (window.transport.excluded, window.internals.isolated_for) == (frozenset(), 0)

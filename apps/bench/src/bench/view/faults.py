@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from bench.view.dom import Text, button, panel
-from bench.view_models.form import read_freeze_seconds
+from bench.view_models.form import read_isolation_seconds
 from wraft.core import RaftError
 from wraft.web.elements import make
 
@@ -32,7 +32,7 @@ class FaultsView:
         self._name_of = name_of
         self._leaving = leaving
         self._message = Text(make("p", "message", role="status", data_testid="fault-message"))
-        self._problem = Text(make("p", "problem", id="bench-freeze-problem", role="alert"))
+        self._problem = Text(make("p", "problem", id="bench-isolate-problem", role="alert"))
         self._countdown = Text(make("p", "countdown", role="timer", data_testid="countdown"))
         self._link_buttons = make("p", "buttons")
         self._peers: object = None
@@ -40,23 +40,23 @@ class FaultsView:
         self._seconds = make(
             "input",
             "",
-            id="bench-freeze",
+            id="bench-isolate",
             value="5",
             inputmode="decimal",
             autocomplete="off",
-            aria_describedby="bench-freeze-problem",
-            data_testid="freeze-seconds",
+            aria_describedby="bench-isolate-problem",
+            data_testid="isolate-seconds",
         )
         rows = make("div", "fault-rows", *self._rows())
         self.element = panel("Cause faults", rows, self._message.element, id_="faults")
 
     def _rows(self) -> list[Any]:
-        freeze = make(
+        isolate = make(
             "p",
             "buttons",
-            make("label", "unseen", "Seconds to freeze", for_="bench-freeze"),
+            make("label", "unseen", "Seconds of isolation", for_="bench-isolate"),
             self._seconds,
-            button("Freeze", self._freeze, data_testid="freeze"),
+            button("Isolate", self._isolate, data_testid="isolate"),
         )
         return [
             _row(
@@ -68,8 +68,8 @@ class FaultsView:
                 "Drops the connection to a member. It reconnects automatically.",
             ),
             _row(
-                freeze,
-                "Suspends this member for some seconds. Its window and connections stay open.",
+                isolate,
+                "Cuts this member off from all others for some seconds.",
                 self._problem.element,
                 self._countdown.element,
             ),
@@ -88,8 +88,8 @@ class FaultsView:
             none = make("button", "", "Not connected", type="button", disabled="")
             buttons = [self._link_button(peer, name) for peer, name in model]
             self._link_buttons.replaceChildren(*(buttons or [none]))
-        left = self._internals.frozen_for
-        self._countdown.set(f"Frozen for {left:.0f} more seconds." if left else "")
+        left = self._internals.isolated_for
+        self._countdown.set(f"Isolated for {left:.0f} more seconds." if left else "")
 
     def _link_button(self, peer: str, name: str) -> Any:
         label = f"Drop the connection to {name}"
@@ -120,16 +120,16 @@ class FaultsView:
             else f"There is no connection to {name}."
         )
 
-    def _freeze(self) -> None:
+    def _isolate(self) -> None:
         problem = ""
         try:
-            seconds = read_freeze_seconds(str(self._seconds.value))
+            seconds = read_isolation_seconds(str(self._seconds.value))
         except ValueError as error:
             problem = f"{error}."
             self._seconds.focus()
         else:
-            self._internals.freeze(seconds)
-            self._countdown.set(f"Frozen for {seconds:g} more seconds.")
+            self._internals.isolate(seconds)
+            self._countdown.set(f"Isolated for {seconds:g} more seconds.")
         self._problem.set(problem)
         self._seconds.setAttribute("aria-invalid", "true" if problem else "false")
 

@@ -9,8 +9,8 @@ from typing import Final, NamedTuple
 from bench.plan import InvalidPlan, Plan
 from bench.view_models.formatting import count, seconds
 
-MAX_FREEZE: Final = 120
-"""The longest time in seconds that a user can freeze the member."""
+MAX_ISOLATION: Final = 120
+"""The longest time in seconds that a user can isolate the member."""
 
 _GROUPED: Final = re.compile(r"\d{1,3}(,\d{3})+(\.\d*)?")
 
@@ -108,14 +108,14 @@ def describe(plan: Plan) -> str:
     return ", ".join(parts)
 
 
-def read_freeze_seconds(text: str) -> float:
-    """Read for how long to freeze the member.
+def read_isolation_seconds(text: str) -> float:
+    """Read for how long to isolate the member.
 
     :raises ValueError: the text is no number, or out of bounds; the message says so
     """
     value = _number("Seconds", text)
-    if not 0.1 <= value <= MAX_FREEZE:
-        raise ValueError(f"Seconds must be 0.1 to {MAX_FREEZE}, not {text.strip()}")
+    if not 0.1 <= value <= MAX_ISOLATION:
+        raise ValueError(f"Seconds must be 0.1 to {MAX_ISOLATION}, not {text.strip()}")
     return value
 
 

@@ -84,8 +84,9 @@ class MemberDisplay:
         # Its own copy is shown immediately, whoever else is here.
         if not (is_new or node.status().last_log_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
+            self._stop_checking = node.observe_state(self._check_newcomer_soon)
         node.observe_status(self._on_status)
-        node.observe_state(self._on_state)
+        node.observe_state(document.refresh_app)
         self.new_link.on_status(node.status())
         self._choose_screen()
         document.show("bar", self._view)
@@ -107,8 +108,7 @@ class MemberDisplay:
 
     # --- changes --------------------------------------------------------------------------------
 
-    def _on_state(self) -> None:
-        self.document.refresh_app()
+    def _check_newcomer_soon(self) -> None:
         if self._borrowed is not None:
             # Not now: this may mount the app, and the node is in the middle of its work.
             asyncio.get_running_loop().call_soon(self._check_newcomer)
@@ -130,7 +130,8 @@ class MemberDisplay:
         if status.comparison.replay_differs != self._is_wrong:
             asyncio.get_running_loop().call_soon(self._choose_screen)
         self.document.redraw()
-        self._on_state()
+        self.document.refresh_app()
+        self._check_newcomer_soon()
 
     def _borrow(self, state: Any) -> None:
         if self._borrowed is not None:
@@ -140,6 +141,7 @@ class MemberDisplay:
     def _check_newcomer(self) -> None:
         if self._borrowed is not None and has_data(self.node.status()):
             self._borrowed = self.room.borrowed = None
+            self._stop_checking()
             self._choose_screen()
 
     def _choose_screen(self) -> None:

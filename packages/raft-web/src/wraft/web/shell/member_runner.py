@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import re
 import secrets
-import time
 from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
@@ -26,7 +25,7 @@ from wraft.transport.common import (
 )
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
-from wraft.web.internals import FreezableTransport, Internals
+from wraft.web.internals import Internals
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
@@ -150,13 +149,11 @@ class MemberRunner:
         self._on_close = [one.leave for one in (transport, keepers) if one is not None]
         if isinstance(storage, BrowserStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
-        both = transport if keepers is None else CombinedTransport(transport, keepers)
-        freezable = FreezableTransport(both, time.monotonic)
         node: Node[Any, Any] = Node(
             page.make_state(),
             node_id=member,
             storage=storage,
-            transport=freezable,
+            transport=transport if keepers is None else CombinedTransport(transport, keepers),
             # All windows may share one busy machine, and a message costs them half a millisecond.
             # So messages that can wait do, for less time than between two drawings.
             config=Config(
@@ -169,13 +166,11 @@ class MemberRunner:
             ),
             bootstrap=bootstrap,
             queue=WaitingChanges(store, document.window.sessionStorage, self._on_fragile_changes),
-            clock=freezable.clock,
             keep_corrupt=lambda _: self._old_versions.keep_corrupt(node.state),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
         internals = Internals(
             node,
-            freezable=freezable,
             transport=transport,
             storage=storage,
             durability=store.durability,
