@@ -1,20 +1,29 @@
 """What one token or a stranger sends cannot take a member's time, memory or connections."""
 
 import asyncio
+import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from unittest.mock import Mock
 
 import pytest
 
-from tests.unit.transport.tcp.clients.test_tcp_client import Client
-from tests.unit.transport.tcp.clients.test_token_handshake import TOKEN, VERIFIER, serve, stranger
+from tests.unit.transport.tcp.clients.test_tcp_client import Client, Echo
+from tests.unit.transport.tcp.clients.test_token_handshake import (
+    NAME,
+    TOKEN,
+    VERIFIER,
+    serve,
+    stranger,
+)
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import Member
+from tests.unit.transport.tcp.members import Member, check_messages, connected
 from tests.waiting import eventually
-from wraft.transport.common.client_token import Verdict
+from wraft.transport.common.client_token import Admission, Verdict
 from wraft.transport.common.framing import split
 from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp import ClientLink, TcpClient, client_link, mesh
+from wraft.transport.tcp.control_frames import encode_hello
 
 pytestmark = pytest.mark.real_clock
 
@@ -26,6 +35,28 @@ async def with_token(member: Member, received: list[bytes]) -> AsyncIterator[Cli
         yield link
     finally:
         link.close("the test has ended")
+
+
+class ManualShare(TimeShare):
+    """A share that is spent while `is_open` is clear."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.is_open = asyncio.Event()
+        self.is_open.set()
+        self.waiting = self.pieces = 0
+
+    @property
+    def is_spent(self) -> bool:
+        return not self.is_open.is_set()
+
+    async def wait(self) -> None:
+        self.waiting += 1
+        await self.is_open.wait()
+        self.waiting -= 1
+
+    def __enter__(self) -> None:
+        self.pieces += 1
 
 
 async def test_the_input_of_a_token_waits_for_its_share_of_the_time(
@@ -51,6 +82,53 @@ async def test_the_input_of_a_token_waits_for_its_share_of_the_time(
         assert not received
         allowed.set()
         await eventually(lambda: received == [message] * 2, "the echoes")
+
+
+async def test_handshakes_wait_for_their_share_of_the_time_and_members_do_not(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share = ManualShare()
+    monkeypatch.setattr(mesh, "TimeShare", lambda: share)
+    one = await start(1)
+    monkeypatch.undo()
+    two = await start(2, join=one.address)
+    await connected(one, two)
+    admission: asyncio.Future[Admission] = asyncio.get_running_loop().create_future()
+    admit = Mock(return_value=admission)
+    one.transport.serve_clients(Echo, admit)
+    async with stranger(one) as client:
+        share.is_open.clear()
+        client.send(encode_hello(TOKEN, NAME, *client.ends))
+        await eventually(lambda: share.waiting == 1, "the input waits")
+        await check_messages(one, two)
+        assert not admit.called
+        share.is_open.set()
+        await eventually(lambda: admit.called, "the lookup of the token")
+
+        # Many lookups end together when a leader is elected.
+        share.is_open.clear()
+        admission.set_result(Admission(Verdict.ACCEPTED, VERIFIER))
+        await eventually(lambda: share.waiting == 1, "the check of the proof waits")
+        pieces = share.pieces
+        share.is_open.set()
+        await client.frame()
+        assert share.pieces > pieces
+
+
+async def test_new_connections_wait_in_the_backlog_while_handshakes_have_no_time_left(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    share = ManualShare()
+    monkeypatch.setattr(mesh, "TimeShare", lambda: share)
+    share.is_open.clear()
+    member = await start(1)
+    assert member.transport._mesh is not None
+    pending = member.transport._mesh._pending
+    with socket.create_connection(("127.0.0.1", member.transport.port)):
+        await eventually(lambda: share.waiting == 1, "the listener waits")
+        assert len(pending) == 0
+        share.is_open.set()
+        await eventually(lambda: len(pending) == 1, "the connection is accepted")
 
 
 async def test_a_token_that_buffers_too_much_loses_its_fullest_connection(

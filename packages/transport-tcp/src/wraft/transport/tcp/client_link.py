@@ -134,13 +134,16 @@ class ServedClients:
     The member only passes their messages to the program that serves them.
     """
 
-    def __init__(self, member: str, clock: Callable[[], float], settings: LinkSettings) -> None:
+    def __init__(
+        self, member: str, clock: Callable[[], float], settings: LinkSettings, handshakes: TimeShare
+    ) -> None:
         self.serve: Callable[[ClientLink], Served] | None = None
         """Called with each new client. None: this member serves none."""
         self.admit: Admit = admit_none
         self._member = member
         self._clock = clock
         self._settings = settings
+        self._handshakes = handshakes
         self._links: dict[TlsConnection, ClientLink] = {}
         self._checks: dict[TlsConnection, asyncio.Task[None]] = {}
         self._shares: WeakValueDictionary[str, TimeShare] = WeakValueDictionary()
@@ -167,9 +170,11 @@ class ServedClients:
 
         async def check() -> None:
             admission = await self.admit(claim.hello.token)
+            await self._handshakes.wait()
             if connection.settled.done():  # It was closed meanwhile.
                 return
-            verdict, answer = claim.answer(admission, self._member, book.entries)
+            with self._handshakes:
+                verdict, answer = claim.answer(admission, self._member, book.entries)
             connection.send_control(answer)
             if verdict is Verdict.ACCEPTED:
                 connection.is_proved = True

@@ -110,9 +110,10 @@ class TlsConnection(asyncio.Protocol):
         """Return the bytes that `transmit` has taken and the kernel has not."""
         return self._transport.get_write_buffer_size()
 
-    def throttle(self, share: TimeShare) -> None:
-        """From now on, process incoming data only within this share of the time."""
-        self._transport.set_protocol(_ThrottledReader(self, self._transport, share))
+    def throttle(self, share: TimeShare | None) -> None:
+        """From now on, process incoming data only within this share of the time; None: no limit."""
+        reader = self if share is None else _ThrottledReader(self, self._transport, share)
+        self._transport.set_protocol(reader)
 
     def settle(self) -> None:
         """Say that the connection has a link that is ready."""
@@ -352,8 +353,9 @@ class _ThrottledReader(asyncio.BufferedProtocol):
 
     async def _resume(self, size: int) -> None:
         await self._share.wait()
-        self._transport.resume_reading()
-        self._process(size)
+        if not self._transport.is_closing():
+            self._transport.resume_reading()
+            self._process(size)
 
     def _process(self, size: int) -> None:
         with self._share:

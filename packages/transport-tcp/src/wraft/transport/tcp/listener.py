@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.connection import TlsConnection
 
@@ -30,15 +31,21 @@ def is_any(address: Address) -> bool:
 class Listener:
     """Accepts connections at an address, from `start` to `stop`.
 
-    It accepts one at a time. So however many strangers connect, they delay no message: what else is
-    due in the event loop comes in between.
+    :param handshakes: the time share of the accepted connections' handshakes. While it is spent,
+        new connections wait in the kernel's backlog, so they do not evict those in progress
     """
 
-    def __init__(self, address: Address, accept: Callable[[], asyncio.Protocol]) -> None:
+    def __init__(
+        self,
+        address: Address,
+        accept: Callable[[], asyncio.Protocol],
+        handshakes: TimeShare | None = None,
+    ) -> None:
         self.port = address.port
         """The port; if it was 0, the one that the system has chosen."""
         self._address = address
         self._accept = accept
+        self._handshakes = handshakes or TimeShare()
         self._tasks: list[asyncio.Task[None]] = []
         self._sockets: list[socket.socket] = []
 
@@ -113,6 +120,7 @@ class Listener:
         loop = asyncio.get_running_loop()
         listening.setblocking(False)
         while True:
+            await self._handshakes.wait()
             try:
                 accepted, _ = await loop.sock_accept(listening)
                 await loop.connect_accepted_socket(self._accept, accepted)

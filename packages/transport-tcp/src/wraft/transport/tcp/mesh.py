@@ -16,6 +16,7 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence, IncarnationHistory
 from wraft.transport.common.framing import FrameError, Incarnation, Yielded, encode
 from wraft.transport.common.member_id import name_of
+from wraft.transport.common.time_share import TimeShare
 from wraft.transport.tcp.addresses import Address, AddressBook, Addresses, OwnAddresses
 from wraft.transport.tcp.certificates import Keyring
 from wraft.transport.tcp.client_link import ServedClients
@@ -78,7 +79,9 @@ class Mesh:
             settings=settings,
             wants=self._wants,
         )
-        self.clients = ServedClients(member, self._loop.time, settings)
+        self.handshakes = TimeShare()
+        """The time for accepted connections until their proof. Dialed ones do not wait for it."""
+        self.clients = ServedClients(member, self._loop.time, settings, self.handshakes)
         self.book = AddressBook(member, address_file, self._on_news)
         self._own_addresses = OwnAddresses((), 0)
         self._connected = self.links.connected
@@ -198,6 +201,7 @@ class Mesh:
             return
         self._open[connection] = self._loop.time() + CONNECT_TIMEOUT
         self._pending.add(connection)
+        connection.throttle(self.handshakes)
 
     def on_encrypted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
@@ -264,6 +268,7 @@ class Mesh:
         if identity.role != CLIENT and not connection.chain.is_for_members:
             raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
+        connection.throttle(None)
         connection.member = identity.member
         self._pending.remove(connection)
         name = identity.connection

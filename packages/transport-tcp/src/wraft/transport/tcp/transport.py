@@ -104,7 +104,9 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             settings=self._settings,
         )
         if self._listen is not None:
-            listener = Listener(self._listen, lambda: mesh.make_connection(server=True))
+            listener = Listener(
+                self._listen, lambda: mesh.make_connection(server=True), mesh.handshakes
+            )
             await listener.start()
             self._listener, self.port = listener, listener.port
         self._mesh, self._links = mesh, mesh.links.connected
