@@ -25,6 +25,10 @@ from wraft.node.errors import ExitCode
         ["get", "k", "--timeout", "0"],
         ["get", "k", "--timeout", "soon"],
         ["members", "replace", "a"],
+        ["members", "target", str(2**63)],
+        ["watch", "--after", str(2**63)],
+        ["watch", "--after", "-1"],
+        ["web", "serve", "site", "--port", "65536"],
         ["run", "--metrics-address", "localhost:65536"],
         ["run", "--bootstrap"],
         ["run", "--bootstrap-expect", "3"],
@@ -154,3 +158,12 @@ def test_a_write_whose_result_cannot_be_printed_does_not_claim_that_nothing_chan
     monkeypatch.setattr("wraft.node.cli.state.call_member", Mock(return_value=b"1"))
     monkeypatch.setattr("wraft.node.cli.state.write_json", Mock(side_effect=error))
     assert main(["propose", "1", "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN
+
+
+def test_a_backup_whose_result_cannot_be_printed_does_not_claim_that_nothing_changed(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr("wraft.node.cli.backup.call_member", Mock())
+    monkeypatch.setattr("wraft.node.cli.backup._write", Mock())
+    monkeypatch.setattr("wraft.node.cli.backup.write_result", Mock(side_effect=BrokenPipeError()))
+    assert main(["backup", str(tmp_path / "file"), "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN

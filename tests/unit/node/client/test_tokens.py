@@ -16,7 +16,7 @@ from tests.unit.node.client.members import cluster
 from tests.unit.node.client.test_cluster_identity import member_at
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.coordination import Cluster, Coordination
+from wraft.coordination import Cluster, Coordination, LockLost
 from wraft.core import InvalidConfig, NoLeader, OperationRefused, OutcomeUnknown, Stopped
 from wraft.core.journal.forcing import restore_backup
 from wraft.core.memory import MemoryStorage
@@ -104,6 +104,19 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
         with pytest.raises(ClientRefused, match=reason):
             async with Client(two, token, timeout=60):
                 pass
+
+
+async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("wraft.coordination.client.leases._MAX_INTERVAL", 0.1)
+    async with cluster() as members, Client(members.addresses, members.token, timeout=60) as client:
+
+        async def hold() -> None:
+            async with Cluster(client, ttl=60).lock("job"):
+                await members.members[0].tokens.revoke(id_of(members.token))
+                await asyncio.Event().wait()
+
+        with pytest.raises(LockLost, match=f"the token {id_of(members.token)} was revoked"):
+            await hold()
 
 
 @pytest.mark.slow

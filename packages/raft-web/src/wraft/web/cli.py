@@ -20,6 +20,8 @@ from wraft.web.builder.serve import SiteServer
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command; return its exit status."""
     options = _parser().parse_args(arguments)
+    if "port" in options and not 0 <= options.port <= 65535:
+        _parser().error(f"argument --port: {options.port} is not a port from 0 to 65535")
     commands = {"new": _new, "dev": _dev, "build": _build, "serve": _serve, "bundle": _bundle}
     try:
         commands[options.command](options)

@@ -116,15 +116,12 @@ class Claim(ABC, Generic[T]):
         ended = lease.finish(self._end(lease.number, self._number, done=done))
         is_confirmed = await asyncio.shield(ended)
         if is_confirmed is False or not was_alive:
-            raise self._lost()
+            raise self._lost(lease)
         return bool(is_confirmed)
 
-    def _lost(self) -> LockLost:
-        return LockLost(
-            "the lease was not renewed in time: another program may have had it before this block "
-            "ended",
-            self,
-        )
+    def _lost(self, lease: RenewedLease | None) -> LockLost:
+        why = "the lease has ended" if lease is None else lease.why_lost
+        return LockLost(f"{why}: another program may have had it before this block ended", self)
 
     async def _enter(self) -> T:
         answer = await self._acquire()
@@ -142,8 +139,8 @@ class Claim(ABC, Generic[T]):
         :raises LockLost: it was lost before the end of the block, which was cancelled then
         """
         if self._block.leave(error):
-            self._lease = None
-            raise self._lost() from error
+            lease, self._lease = self._lease, None
+            raise self._lost(lease) from error
         try:
             await self._release(done=error is None)
         except LockLost:

@@ -64,7 +64,7 @@ class Lease:
             was_alive = lease.is_alive
             ended = lease.finish(Revoke(lease.number))
             if await asyncio.shield(ended) is False or not was_alive:
-                raise LeaseLost("the lease was not renewed in time: its keys were deleted")
+                raise LeaseLost(f"{lease.why_lost}: its keys were deleted")
 
     async def __aenter__(self) -> Self:
         """Start the lease."""
@@ -103,6 +103,7 @@ class RenewedLease:
         self.claims = count(1)
         """The numbers of its claims."""
         self.was_renewed = False
+        self.why_lost = "the lease was not renewed in time"
         self._connection = connection
         self._ttl = ttl
         self._end = end
@@ -187,7 +188,8 @@ class RenewedLease:
                     try:
                         if await self._connection.propose(Renew(self.number)) == LEASE_GONE:
                             break
-                    except Stopped:
+                    except Stopped as error:  # For example, the token was revoked.
+                        self.why_lost = f"the lease could not be renewed ({error})"
                         break
                     except Exception:  # noqa: BLE001 - the users must learn it if the lease ends
                         pause = self._ttl / 10

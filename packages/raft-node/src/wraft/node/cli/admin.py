@@ -13,6 +13,7 @@ from wraft.node.cli.subcommand import (
     add_request_options,
     find_member,
     subcommand,
+    whole_number,
     write_result,
 )
 from wraft.node.client.client import Connector
@@ -89,7 +90,9 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
     change = add("demote", "make voters learners: they receive all entries and do not vote")
     change.add_argument("ids", nargs="+", metavar="ID")
     change = add("target", "set how many voters the cluster grows to by itself")
-    change.add_argument("size", type=int, metavar="N", help="an odd number; 0: use --target-size")
+    change.add_argument(
+        "size", type=whole_number, metavar="N", help="an odd number; 0: use --target-size"
+    )
     change = add("keep", "let the member's keepers vote in place of all members")
     mode = change.add_mutually_exclusive_group()
     mode.add_argument(

@@ -60,7 +60,7 @@ def add_restore_arguments(parser: argparse.ArgumentParser) -> None:
     add_json_option(parser)
 
 
-@subcommand("backup", add_backup_arguments)
+@subcommand("backup", add_backup_arguments, writes=True)
 def backup(options: argparse.Namespace) -> ExitCode:
     """Save every write that was acknowledged before this command."""
     if os.path.lexists(options.file):

@@ -17,6 +17,7 @@ from wraft.cli import COMMANDS
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.checks import printable
+from wraft.core.types import MAX_COUNT
 from wraft.node.client.client import Client, Connector, connector
 from wraft.node.errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node.service.control_socket import LocalConnector
@@ -53,7 +54,7 @@ def subcommand(
 ) -> Callable[[Run], Subcommand]:
     """Make a `Subcommand` of a function that takes the parsed options and returns the exit code.
 
-    :param writes: it changes the cluster, so an unexpected error leaves its outcome unknown
+    :param writes: it changes the cluster or a file, so an unexpected error hides the outcome
     """
     return partial(Subcommand, name, add_arguments, writes=writes)
 
@@ -221,6 +222,13 @@ def seconds(text: str) -> float:
     if not 0 < value < float("inf"):
         raise argparse.ArgumentTypeError(f"{text} is invalid: the time must be above 0 seconds")
     return value
+
+
+def whole_number(text: str) -> int:
+    """Convert an argument to a number that fits in a request, or raise `ArgumentTypeError`."""
+    if not text.isdecimal() or int(text) > MAX_COUNT:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {MAX_COUNT}")
+    return int(text)
 
 
 # --- the member, and the credentials --------------------------------------------------------------

@@ -21,6 +21,7 @@ from wraft.node.cli.subcommand import (
     make_client,
     seconds,
     subcommand,
+    whole_number,
     write_json,
     write_line,
 )
@@ -70,7 +71,7 @@ def add_watch_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("prefix", nargs="?", default="", help="what the keys begin with")
     parser.add_argument(
         "--after",
-        type=int,
+        type=whole_number,
         metavar="REVISION",
         help="begin with the first change after this revision (default: now)",
     )
