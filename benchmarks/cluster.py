@@ -1,7 +1,8 @@
 """A cluster of three members in one process, with storage and network in memory, and its load."""
 
 import asyncio
-from collections.abc import AsyncIterator
+import time
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from random import Random
@@ -33,6 +34,13 @@ def command(number: int) -> Put:
 @asynccontextmanager
 async def leader_of_three(config: Config = CONFIG) -> AsyncIterator[Member]:
     """Run a cluster of three voters during the block; yield its leader."""
+    async with three_members(config, time.monotonic) as members:
+        yield members[0]
+
+
+@asynccontextmanager
+async def three_members(config: Config, clock: Callable[[], float]) -> AsyncIterator[list[Member]]:
+    """Run a cluster of three voters during the block; yield them, the leader first."""
     network = MemoryNetwork()
     async with AsyncExitStack() as stack:
         members: list[Member] = [
@@ -45,6 +53,7 @@ async def leader_of_three(config: Config = CONFIG) -> AsyncIterator[Member]:
                     config=config,
                     bootstrap=name == IDS[0],
                     rng=Random(position),
+                    clock=clock,
                 )
             )
             for position, name in enumerate(IDS)
@@ -53,7 +62,7 @@ async def leader_of_three(config: Config = CONFIG) -> AsyncIterator[Member]:
         with anyio.fail_after(TIMEOUT):
             while not _is_complete(leader):  # noqa: ASYNC110 - before the measurement
                 await anyio.sleep(0.01)
-        yield leader
+        yield members
 
 
 def _is_complete(leader: Member) -> bool:
