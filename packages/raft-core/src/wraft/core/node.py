@@ -683,7 +683,7 @@ class Node(Generic[Command, Result]):
             send=self._transport.send,
             clock=self._clock,
             wall_clock=self.wall_clock,
-            pumped=lambda: self._on_pumped(driver),
+            pumped=self._on_pumped,
         )
         driver.corruption.keep = self._keep_corrupt
         return driver
@@ -730,7 +730,8 @@ class Node(Generic[Command, Result]):
     async def _close_storage(self) -> None:
         await _complete(asyncio.ensure_future(self._storage.close()))
 
-    def _on_pumped(self, driver: Driver) -> None:
+    def _on_pumped(self) -> None:
+        driver = self._driver or self._started()
         if driver.deadline < self._timer.time:
             self._timer.set(driver)
         if driver.problem is not None:

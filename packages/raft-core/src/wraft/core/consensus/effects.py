@@ -1,6 +1,7 @@
 """The inputs and the output of ``Raft.step``."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from types import MappingProxyType
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -185,20 +186,12 @@ class Checkpoint(Struct, frozen=True):
     """As in a ``Write``. Then a synced record with these changes must be stored first."""
 
 
-class Send(Struct, frozen=True):
+class Send(Struct):
     """A message to each peer in ``to``. Send it only when the write ``after`` is durable."""
 
     to: tuple[NodeId, ...]
     message: Message
     after: WriteId = 0
-
-
-class Resolved(Struct, frozen=True):
-    """The member ``origin`` proposed the entry at ``index`` in ``Output.apply``; "" is this one."""
-
-    index: Index
-    origin: NodeId
-    request: RequestId
 
 
 class Output(Struct):
@@ -210,18 +203,21 @@ class Output(Struct):
     deadline: float
     """Call ``step`` again at this time at the latest; ``inf``: there is no need to."""
     write: Write | Checkpoint | None = None
-    sends: Sequence[Send] = []
+    sends: Sequence[Send] = ()
     install: Snapshot | None = None
     """Replace the state by this one."""
     apply: Sequence[Entry] = ()
-    resolved: Sequence[Resolved] = ()
-    """Which entries of ``apply`` were proposed to this leader, and by whom."""
+    resolved: Mapping[Index, tuple[NodeId, RequestId]] = MappingProxyType({})
+    """The entries of ``apply`` that were proposed to this leader, and by whom; "" is itself."""
     answers: Sequence[Answer] = ()
     """The results of this member's proposals that are not in ``resolved``."""
-    replies: Sequence[OperationReply] = ()
-    """The replies to operations that this member requested."""
     reads: Sequence[RequestId] = ()
     """Reads that are linearizable after ``apply`` is applied and before the next step."""
+    is_routine: bool = True
+    """The step has only replicated commands and confirmed reads, so the member's status is as
+    before, apart from its indexes. The remaining fields are then empty."""
+    replies: Sequence[OperationReply] = ()
+    """The replies to operations that this member requested."""
     incompatible: Sequence[tuple[NodeId, str]] = ()
     """Peers that sent what only a later version can read, with a message for the user."""
     role: Role | None = None

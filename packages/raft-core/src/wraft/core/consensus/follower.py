@@ -7,9 +7,8 @@ from typing import Final
 from wraft.core.consensus.configuration import is_configuration
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
-from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import CONFIGURATION, FOLLOWER, Entry, NodeId
+from wraft.core.types import CONFIGURATION, FOLLOWER, Entry, Index, NodeId, Term
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
@@ -63,12 +62,11 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
 def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -> bool:
     """Follow the sender, unless it is faulty: a term has one leader, and it sends valid entries."""
     entries = message.entries
-    is_valid = not entries or (
-        follow(entries, message.prev_log_index, message.prev_log_term)
-        and are_readable(entries)
-        and entries[-1].term <= message.term
-    )
-    if not is_valid or raft.leader not in (sender, None):
+    if raft.leader != sender and raft.leader is not None:
+        return False
+    if entries and not are_valid(
+        entries, message.prev_log_index, message.prev_log_term, message.term
+    ):
         return False
     if message.term & keepers.ROUND_MASK:
         keepers.check_entries(raft, sender, message)
@@ -80,11 +78,15 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
     return True
 
 
-def are_readable(entries: Sequence[Entry]) -> bool:
-    """Whether the configurations among these entries can be decoded."""
+def are_valid(entries: Sequence[Entry], index: Index, term: Term, last_term: Term) -> bool:
+    """Whether entries can be read, and can follow entry ``index`` of ``term`` up to ``last_term``."""
     for entry in entries:
+        index += 1
+        if entry.index != index or not term <= entry.term <= last_term:
+            return False
         if entry.kind == CONFIGURATION and not is_configuration(entry.data):
             return False
+        term = entry.term
     return True
 
 

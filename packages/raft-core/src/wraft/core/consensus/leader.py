@@ -45,8 +45,22 @@ def start_term(raft: RaftState, leadership: Leadership) -> None:
 def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     """Do what is due at the end of a leader's step, and then send all messages."""
     heartbeat = raft.now >= leadership.heartbeat_deadline
-    if heartbeat or raft.idleness.is_idle or leadership.reconsider:
-        idle_heartbeats.check_activity(raft, leadership)
+    if heartbeat or raft.idleness.is_idle or leadership.reconsider or leadership.transfer:
+        _maintain(raft, leadership, heartbeat=heartbeat)
+        if raft.role is not LEADER:
+            return
+    replication.replicate(raft, leadership, heartbeat=heartbeat)
+    if raft.keepers.connected:
+        for keeper, upload in keepers.uploads(raft, leadership):
+            snapshots.send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
+    if leadership.waiting_reads:
+        reads.confirm(raft, leadership)
+
+
+def _maintain(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
+    """Check the quorum, and advance changes of the members and of the leader. It may step down."""
+    raft.is_routine = False
+    idle_heartbeats.check_activity(raft, leadership)
     if heartbeat:
         if not _hears_quorum(raft, leadership):
             raft.become_follower(raft.term, None)
@@ -61,16 +75,8 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
         changes.reconfigure(raft, leadership)
     if leadership.transfer is not None and raft.role is LEADER:
         transfer.advance(raft, leadership, leadership.transfer, heartbeat=heartbeat)
-    if raft.role is not LEADER:
-        return
-    if heartbeat:
+    if heartbeat and raft.role is LEADER:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
-    replication.replicate(raft, leadership, heartbeat=heartbeat)
-    if raft.keepers.connected:
-        for keeper, upload in keepers.uploads(raft, leadership):
-            snapshots.send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
-    if leadership.waiting_reads:
-        reads.confirm(raft, leadership)
 
 
 def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
@@ -121,37 +127,30 @@ def on_proposals(
     never catch up, while a new cluster awaits its voters, and in a closed one. Ignores a repetition
     of a proposal that is in the log.
     """
+    configuration = raft.configuration
     if (
         leadership.transfer is not None
-        or bootstrap.awaits_voters(raft)
-        or raft.configuration.is_closed
+        or (configuration.awaits_voters and bootstrap.awaits_voters(raft))
+        or configuration.is_closed
     ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
-    term = raft.term
-    index = raft.log.last_index
-    size = leadership.uncommitted_bytes
-    entries = []
-    refused = []
+    log, refused = raft.log, []
     for proposal in proposals:
-        proposer = (origin, proposal.request)
+        proposer, size = (origin, proposal.request), len(proposal.data)
         if proposer in leadership.proposed:
             continue
-        if proposal.state_version > raft.configuration.state_version:
+        if proposal.state_version > configuration.state_version:
             refused.append(state_versions.refuse_too_new(raft, proposal.request))
-            continue
-        length = len(proposal.data)
-        if size + length > MAX_UNCOMMITTED_BYTES or length > MAX_PROPOSAL_BYTES:
+        elif (
+            leadership.uncommitted_bytes + size > MAX_UNCOMMITTED_BYTES or size > MAX_PROPOSAL_BYTES
+        ):
             refused.append(Answer(proposal.request, OVERLOADED))
-            continue
-        size += length
-        index += 1
-        entries.append(Entry(index, term, COMMAND, proposal.data, raft.time))
-        leadership.pending[index] = proposer
-        leadership.proposed.add(proposer)
-    leadership.uncommitted_bytes = size
-    if entries:
-        raft.append(entries)
+        else:
+            log.append((Entry(log.last_index + 1, raft.term, COMMAND, proposal.data, raft.time),))
+            leadership.uncommitted_bytes += size
+            leadership.pending[log.last_index] = proposer
+            leadership.proposed.add(proposer)
     if refused:
         raft.answer(origin, refused)
 

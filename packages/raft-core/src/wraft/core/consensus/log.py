@@ -38,15 +38,16 @@ class Log:
     :raises InvariantBroken: the entries do not follow each other
     """
 
-    __slots__ = ("_entries", "base_index", "base_term", "last_index")
+    __slots__ = ("_entries", "base_index", "base_term", "last_index", "last_term")
 
     def __init__(
         self, entries: Sequence[Entry] = (), *, base_index: Index = 0, base_term: Term = 0
     ) -> None:
         self.base_index = base_index
         self.base_term = base_term
-        # An attribute instead of a property: every step reads it many times.
+        # Attributes instead of properties: every step reads them.
         self.last_index: Index = base_index
+        self.last_term: Term = base_term
         self._entries: list[Entry] = []
         self.append(entries)
 
@@ -54,16 +55,13 @@ class Log:
     def first_index(self) -> Index:
         return self.base_index + 1
 
-    @property
-    def last_term(self) -> Term:
-        return self._entries[-1].term if self._entries else self.base_term
-
     def term_at(self, index: Index) -> Term | None:
         """Return the term of an entry. None if it is missing, or before the last compacted one."""
-        offset = index - self.base_index
-        if 0 < offset <= len(self._entries):
-            return self._entries[offset - 1].term
-        return self.base_term if offset == 0 else None
+        if index == self.last_index:
+            return self.last_term
+        if self.base_index < index < self.last_index:
+            return self._entries[index - self.base_index - 1].term
+        return self.base_term if index == self.base_index else None
 
     def terms(self) -> list[tuple[Index, Term]]:
         """Return each term in the log with the index of its first entry."""
@@ -101,13 +99,15 @@ class Log:
                 f"entries {entries[0].index} to {entries[-1].index} cannot follow "
                 f"entry {self.last_index} of term {self.last_term}"
             )
-        self._entries.extend(entries)
-        self.last_index += len(entries)
+        if entries:
+            self._entries += entries
+            self.last_index, self.last_term = entries[-1].index, entries[-1].term
 
     def truncate_from(self, index: Index) -> None:
         """Remove entry ``index`` and all after it."""
         del self._entries[max(index - self.base_index - 1, 0) :]
         self.last_index = self.base_index + len(self._entries)
+        self.last_term = self._entries[-1].term if self._entries else self.base_term
 
     def compact(self, index: Index) -> None:
         """Remove entry ``index`` and all before it, but keep its term.
@@ -123,7 +123,7 @@ class Log:
         """Remove all entries: a snapshot up to entry ``index`` of ``term`` replaces them."""
         self._entries.clear()
         self.base_index = self.last_index = index
-        self.base_term = term
+        self.base_term = self.last_term = term
 
     def is_up_to_date(self, last_index: Index, last_term: Term) -> bool:
         """Whether a log with this last entry is at least as new as this one (paper, 5.4.1)."""

@@ -36,8 +36,6 @@ from wraft.core.consensus.effects import (
     Proposed,
     ReadRequested,
     Received,
-    Resolved,
-    Send,
     SnapshotTaken,
     StepDown,
     Unreachable,
@@ -146,10 +144,10 @@ class Raft(RaftState):
                 _receive(self, item.sender, item.message)
             elif type(item) is Proposed:
                 proposals.append(item)
-            elif handler := INPUT_HANDLERS.get(type(item)):
-                handler(self, item)
+            elif type(item) is Persisted:
+                _on_persisted(self, item)
             else:
-                raise TypeError(f"{item!r} is not an input")
+                _on_other_input(self, item)
         leadership = self.leadership
         if leadership is not None:
             if proposals:
@@ -172,11 +170,10 @@ class Raft(RaftState):
         if self.leadership is None:
             return self.pending_writes.writes_hard_state
         # One of several voters is no quorum, so a peer must have an entry that is not committed.
-        commit_index = self.commit_index
-        for progress in self.leadership.progress.values():
-            if progress.match_index > commit_index:
-                return True
-        return len(self.configuration.all_voters) == 1
+        return (
+            self.leadership.max_match_index > self.commit_index
+            or len(self.configuration.all_voters) == 1
+        )
 
 
 # --- messages -------------------------------------------------------------------------------------
@@ -188,6 +185,8 @@ def _receive(raft: RaftState, sender: NodeId, message: Any) -> None:
         removal.on_removed_sender(raft, sender, message)
         return
     kind = type(message)
+    if kind not in _ROUTINE:
+        raft.is_routine = False
     if kind in _WITHOUT_TERM or message.term == raft.term or _accept_term(raft, sender, message):
         HANDLERS[kind](raft, sender, message)
 
@@ -279,10 +278,25 @@ HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
 
 _WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
 
+_ROUTINE: Final = frozenset(
+    (AppendEntries, AppendReply, Forward, ForwardReply, ReadIndex, ReadIndexReply)
+) | {Applied, ReadRequested}
+"""The handlers of these messages and inputs clear ``RaftState.is_routine`` when they need to."""
+
 # --- other inputs ---------------------------------------------------------------------------------
 
 
+def _on_other_input(raft: Raft, item: Input) -> None:
+    kind = type(item)
+    if kind not in INPUT_HANDLERS:
+        raise TypeError(f"{item!r} is not an input")
+    if kind not in _ROUTINE:
+        raft.is_routine = False
+    INPUT_HANDLERS[kind](raft, item)
+
+
 def _on_election_timeout(raft: RaftState) -> None:
+    raft.is_routine = False
     if raft.configuration.keepers or raft.keepers.connected:
         fetching.on_election_timeout(raft)
     else:
@@ -293,14 +307,16 @@ def _on_persisted(raft: Raft, item: Persisted) -> None:
     pending = raft.pending_writes
     wrote_hard_state = pending.writes_hard_state
     pending.finish(item.write_id, raft.now)
-    if wrote_hard_state and pending.latency >= raft.config.heartbeat_interval:
-        raft.reset_election_timer()  # The vote leaves only now: give the election its time.
-    leadership, candidacy = raft.leadership, raft.candidacy
-    if leadership is not None:
+    if pending.latency >= raft.config.heartbeat_interval:
+        raft.is_routine = False
+        if wrote_hard_state:
+            raft.reset_election_timer()  # The vote leaves only now: give the election its time.
+    if raft.leadership is not None:
         if raft.awaits_write():
-            replication.advance_commit(raft, leadership)
-    elif candidacy is not None and 0 < candidacy.vote_write <= item.write_id:
-        election.count_vote(raft, candidacy, raft.node_id, granted=True)
+            replication.advance_commit(raft, raft.leadership)
+    elif raft.candidacy is not None and 0 < raft.candidacy.vote_write <= item.write_id:
+        raft.is_routine = False
+        election.count_vote(raft, raft.candidacy, raft.node_id, granted=True)
 
 
 def _on_operation_requested(raft: RaftState, item: OperationRequested) -> None:
@@ -341,7 +357,6 @@ def _on_step_down(raft: RaftState, _item: StepDown) -> None:
 
 
 INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
-    Persisted: _on_persisted,
     Applied: leader.on_applied,
     ApplyFailed: state_versions.on_apply_failed,
     SnapshotTaken: snapshots.on_snapshot_taken,
@@ -359,72 +374,70 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
 # --- the end of a step: one write, the messages, and the entries to apply -------------------------
 
 
-def take_output(raft: RaftState) -> Output:
+def take_output(raft: RaftState) -> Output:  # noqa: C901 - the hot path: no more calls
     """Return what the step changed and what the handlers left to send, and clear it."""
     if raft.commit_index >= raft.uncommitted_configuration:
         raft.commit_configuration()
-    if raft.tombstones and raft.node_id in raft.tombstones and raft.role is not LEADER:
-        raft.removed = True
     if raft.accepted_upto is not None:
         _reply_when_durable(raft, raft.accepted_upto)
-    out = Output(inf, _next_write(raft))
+    pending = raft.pending_writes
+    write = _next_write(raft)
+    out = Output(pending.save_deadline, write)
     if raft.sends:
-        newest = raft.pending_writes.last_write
-        out.sends = [
-            Send(to, message, newest if durable else 0) for to, message, durable in raft.sends
-        ]
-        raft.sends.clear()
-    _take_applicable(raft, out)
+        out.sends, raft.sends = raft.sends, []
+        if write is None:
+            for send in out.sends:
+                send.after = send.after and pending.last_write
+    if raft.commit_index > raft.applied_index < pending.durable_index:
+        _take_applicable(raft, out)
+    if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
+        raft.incoming = None  # The entries themselves arrived before the snapshot.
     if raft.confirmed_reads:
         out.reads = reads.take_ready(raft)
     if raft.answers:
-        out.answers = raft.answers
-        raft.answers = []
-    if raft.replies:
-        out.replies = raft.replies
-        raft.replies = []
-    if raft.incompatible:
-        out.incompatible = raft.incompatible
-        raft.incompatible = []
-    role, configuration = raft.reported
-    if raft.role is not role or raft.configuration is not configuration:
-        out.role = raft.role if raft.role is not role else None
-        out.configuration = raft.configuration if raft.configuration != configuration else None
-        raft.reported = (raft.role, raft.configuration)
-    deadline = raft.pending_writes.save_deadline
+        out.answers, raft.answers = raft.answers, []
+    if not raft.is_routine:
+        _take_changes(raft, out)
     leadership = raft.leadership
     if leadership is not None:
         rest = inf if leadership.thrifty is None else leadership.thrifty.rest_deadline
         out.deadline = min(
-            leadership.heartbeat_deadline, leadership.notice_deadline, rest, deadline
+            leadership.heartbeat_deadline, leadership.notice_deadline, rest, out.deadline
         )
     elif raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
-        out.deadline = min(raft.election_deadline, deadline)
-    else:
-        out.deadline = deadline
+        out.deadline = min(raft.election_deadline, out.deadline)
     return out
 
 
-def _reply_when_durable(raft: RaftState, upto: Index) -> None:
-    """Send one reply for all messages of the leader in this step.
+def _take_changes(raft: RaftState, out: Output) -> None:
+    """Add the outputs that a routine step does not have."""
+    out.is_routine, raft.is_routine = False, True
+    if raft.node_id in raft.tombstones and raft.role is not LEADER:
+        raft.removed = True
+    out.replies, raft.replies = raft.replies, []
+    out.incompatible, raft.incompatible = raft.incompatible, []
+    role, configuration = raft.reported
+    out.role = raft.role if raft.role is not role else None
+    out.configuration = raft.configuration if raft.configuration != configuration else None
+    raft.reported = (raft.role, raft.configuration)
 
-    It waits for the disk: ``take_output`` names the newest write in ``Send.after``. If the disk is
-    slow, another reply leaves at once, so that the leader hears this member. That one acknowledges
-    only what is durable already.
+
+def _reply_when_durable(raft: RaftState, upto: Index) -> None:
+    """Send one reply for all messages of the leader in this step, once the step is durable.
+
+    If the disk is slow, another reply leaves immediately, so that the leader hears this member.
+    That one acknowledges only what is durable already.
     """
     if raft.role is FOLLOWER and raft.leader is not None:
         reply = AppendReply(
-            raft.term,
-            True,
-            upto,
-            0,
-            0,
-            raft.accepted_round,
-            *amnesia.reply_fields(raft),
+            raft.term, True, upto, 0, 0, raft.accepted_round, *amnesia.reply_fields(raft)
         )
-        if raft.replies_early():
-            stored = min(upto, raft.pending_writes.durable_index)
-            raft.send((raft.leader,), replace(reply, match_index=stored))
+        pending = raft.pending_writes
+        if pending.durable_write < pending.last_write and raft.storage_is_slow():
+            raft.is_routine = False
+            if raft.replies_early():
+                stored = min(upto, pending.durable_index)
+                raft.send((raft.leader,), replace(reply, match_index=stored))
         raft.send((raft.leader,), reply, durable=True)
     raft.accepted_upto = None
     raft.accepted_round = 0
@@ -436,14 +449,22 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
     A new commit index alone waits for ``Config.commit_save_delay``, and usually another write
     includes it before.
     """
-    pending = raft.pending_writes
-    log = raft.log
+    pending, log = raft.pending_writes, raft.log
     last = log.last_index
+    if not (
+        last >= pending.first_unwritten
+        or pending.hard_state
+        or pending.truncated_from
+        or pending.replaces_all
+        or raft.now >= pending.save_deadline
+    ):
+        pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
+        return None
     sync = pending.hard_state or raft.configuration_index != pending.configuration_index
     write: Write | Checkpoint
     if pending.replaces_all and raft.snapshot is not None:
         write = Checkpoint(
-            pending.next_write,
+            pending.last_write + 1,
             raft.term,
             raft.voted_for,
             raft.snapshot,
@@ -454,14 +475,9 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
             amnesia.own_incarnation(raft),
             sync,
         )
-    elif (
-        last >= pending.first_unwritten
-        or pending.hard_state
-        or pending.truncated_from > 0
-        or raft.now >= pending.save_deadline
-    ):
+    else:
         write = Write(
-            pending.next_write,
+            pending.last_write + 1,
             raft.term,
             raft.voted_for,
             pending.truncated_from,
@@ -470,35 +486,25 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
             raft.commit_index,
             amnesia.own_incarnation(raft) if sync else None,
         )
-    else:
-        pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
-        return None
     pending.start_write(last, raft.commit_index, raft.configuration_index, raft.now)
     return write
 
 
 def _take_applicable(raft: RaftState, out: Output) -> None:
     """Add the entries to apply. They are committed, and durable here, so no crash removes them."""
-    if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
-        raft.incoming = None  # The entries themselves arrived before the snapshot.
-    limit = min(raft.commit_index, raft.pending_writes.durable_index)
-    if limit <= raft.applied_index or not raft.versions.can_apply:
+    if not raft.versions.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
-        out.install = raft.snapshot
+        out.install, raft.is_routine = raft.snapshot, False
         raft.applied_index = raft.snapshot.index
-    entries = raft.log.slice(raft.applied_index + 1, limit + 1)
+    limit = min(raft.commit_index, raft.pending_writes.durable_index)
+    out.apply = raft.log.slice(raft.applied_index + 1, limit + 1)
     raft.applied_index = limit
-    out.apply = entries
     leadership = raft.leadership
-    if leadership is None:
-        return
-    pending = leadership.pending
-    resolved = []
-    for entry in entries:
-        leadership.uncommitted_bytes -= len(entry.data)
-        if entry.index in pending:
-            proposer = pending.pop(entry.index)
-            leadership.proposed.discard(proposer)
-            resolved.append(Resolved(entry.index, *proposer))
-    out.resolved = resolved
+    if leadership is not None:
+        out.resolved = resolved = {}
+        for entry in out.apply:
+            leadership.uncommitted_bytes -= len(entry.data)
+            if proposer := leadership.pending.pop(entry.index, None):
+                leadership.proposed.discard(proposer)
+                resolved[entry.index] = proposer

@@ -40,6 +40,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
     if message.read_round:
         reads.on_acknowledged(leadership, progress, message.read_round)
     if not message.accepted:
+        raft.is_routine = False
         clones.check_refusal(raft, sender, progress, message)
         keepers.on_refusal(raft, sender, progress)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
@@ -50,6 +51,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         if progress.state is SNAPSHOT and progress.match_index >= raft.log.base_index:
             progress.replicate()
         if progress.match_index > raft.commit_index:
+            leadership.max_match_index = max(leadership.max_match_index, progress.match_index)
             advance_commit(raft, leadership)
     if message.recovering:
         amnesia.finish_recovery(raft, sender, message)

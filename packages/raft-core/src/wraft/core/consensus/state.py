@@ -14,6 +14,7 @@ from msgspec import Struct, field
 
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
+from wraft.core.consensus.effects import Send
 from wraft.core.consensus.log import (
     EncodedSnapshot,
     IncomingSnapshot,
@@ -69,9 +70,9 @@ class RaftState:
         "candidacy", "commit_index", "committed_configuration", "config", "configuration",
         "configuration_index", "configurations", "confirmed_reads", "connected", "connected_since",
         "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
-        "keepers", "lagging", "leader", "leader_heard", "leadership", "log", "log_summaries",
-        "node_id", "now", "pending_writes", "removal_notice_since", "removed", "replies",
-        "reported", "rng", "role", "sends", "snapshot", "term", "time", "tombstones",
+        "is_routine", "keepers", "lagging", "leader", "leader_heard", "leadership", "log",
+        "log_summaries", "node_id", "now", "pending_writes", "removal_notice_since", "removed",
+        "replies", "reported", "rng", "role", "sends", "snapshot", "term", "time", "tombstones",
         "uncommitted_configuration", "unreadable_digest", "versions", "voted_for", "wants_snapshot",
     )  # fmt: skip
 
@@ -162,8 +163,9 @@ class RaftState:
             self.reset_election_timer()
 
         # What the end of a step returns, and clears.
-        self.sends: list[tuple[tuple[NodeId, ...], Message, bool]] = []
-        """Receivers, message, and whether it must wait until the newest write is durable."""
+        self.is_routine = False
+        """See ``Output``. Most inputs clear it before their handler runs (``raft.Raft.step``)."""
+        self.sends: list[Send] = []
         self.answers: list[Answer] = []
         self.replies: list[OperationReply] = []
         self.confirmed_reads: list[tuple[Index, RequestId]] = []
@@ -181,6 +183,7 @@ class RaftState:
 
     def become_follower(self, term: Term, leader: NodeId | None) -> None:
         """Follow ``leader``, or nobody yet, in ``term``, which is this member's or a newer one."""
+        self.is_routine = False
         if term > self.term:
             self.term = term
             self.voted_for = None
@@ -222,7 +225,7 @@ class RaftState:
         self.leader = None
         self.term = self.keepers.next_term(self)
         self.vote_for(self.node_id)
-        self.candidacy = Candidacy({}, self.pending_writes.next_write)
+        self.candidacy = Candidacy({}, self.pending_writes.last_write + 1)
 
     def become_candidate_again(self, undecided: "Candidacy") -> None:
         """Return from the pre-vote to the election of the current term."""
@@ -271,9 +274,10 @@ class RaftState:
 
     def reset_election_timer(self) -> None:
         """Wait for a new random election timeout."""
-        config = self.config
-        drawn = self.rng.uniform(config.election_timeout, 2 * config.election_timeout)
-        self.election_deadline = self.now + drawn + self.idleness.extra_timeout(self)
+        timeout = self.config.election_timeout
+        self.election_deadline = self.now + (timeout + timeout * self.rng.random())
+        if self.idleness.is_idle:
+            self.election_deadline += self.idleness.extra_timeout(self)
 
     def leader_timeout(self) -> float:
         """Return how long a leader and its followers wait to hear from each other."""
@@ -312,6 +316,10 @@ class RaftState:
             self.encoded_snapshot = prepare_snapshot(self.snapshot)
         return self.encoded_snapshot
 
+    def storage_is_slow(self) -> bool:
+        """Whether a write has been in flight for half of the heartbeat interval."""
+        return self.pending_writes.waiting_time(self.now) >= self.config.heartbeat_interval / 2
+
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
         return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
@@ -325,7 +333,9 @@ class RaftState:
     def append(self, entries: Sequence[Entry]) -> None:
         """Append entries that follow the last one. The write of this step will contain them."""
         self.log.append(entries)
-        self.add_configurations(entries)
+        for entry in entries:
+            if entry.kind == CONFIGURATION:
+                self._add_configuration(entry)
 
     def truncate_from(self, index: Index) -> None:
         """Remove entry ``index`` and all after it, because the leader has others there.
@@ -364,16 +374,14 @@ class RaftState:
         self.configurations = [(index, configuration)]
         self.uncommitted_configuration = index or inf
         self._use_last()
-        self.add_configurations(entries)
-
-    def add_configurations(self, entries: Sequence[Entry]) -> None:
-        """Put the configurations in force that were appended to the log."""
-        known = self.configuration_index
         for entry in entries:
-            if entry.kind == CONFIGURATION and entry.index > known:
-                self.configurations.append((entry.index, decode_configuration(entry.data)))
-                self.uncommitted_configuration = entry.index
-                self._use_last()
+            if entry.kind == CONFIGURATION and entry.index > index:
+                self._add_configuration(entry)
+
+    def _add_configuration(self, entry: Entry) -> None:
+        self.configurations.append((entry.index, decode_configuration(entry.data)))
+        self.uncommitted_configuration = entry.index
+        self._use_last()
 
     def truncate_configurations(self, index: Index) -> None:
         """Return to the configuration before ``index``: the log was truncated from there."""
@@ -385,10 +393,12 @@ class RaftState:
     def _use_last(self) -> None:
         # Two attributes instead of properties: every step reads them many times.
         self.configuration_index, self.configuration = self.configurations[-1]
+        self.is_routine = False
 
     def commit_configuration(self) -> None:
         """The configuration in force is committed. While joint it removes nobody yet."""
         self.uncommitted_configuration = inf
+        self.is_routine = False
         if not self.configuration.is_joint:
             self.tombstones = frozenset(self.configuration.tombstones)
             self.committed_configuration = self.configuration
@@ -400,7 +410,8 @@ class RaftState:
 
         :param durable: send it only when everything that this step changed is durable
         """
-        self.sends.append((to, message, durable))
+        # The end of the step corrects ``after`` if the step makes no write.
+        self.sends.append(Send(to, message, self.pending_writes.last_write + 1 if durable else 0))
 
     def replies_early(self) -> bool:
         """Whether a reply that acknowledges no new entries need not wait for the writes under way.
@@ -410,7 +421,7 @@ class RaftState:
         """
         pending = self.pending_writes
         return (
-            pending.waiting_time(self.now) >= self.config.heartbeat_interval / 2
+            self.storage_is_slow()
             and not (pending.hard_state or pending.writes_hard_state)
             and not self.storage_hangs()
         )
@@ -428,6 +439,7 @@ class RaftState:
             self.send((origin,), reply)
         else:
             self.replies.append(reply)
+            self.is_routine = False
 
 
 # --- parts of the state ---------------------------------------------------------------------------
@@ -452,6 +464,8 @@ class Leadership(Struct, kw_only=True):
     """The first entry of this leader's term."""
     progress: dict[NodeId, PeerProgress] = {}
     """How much of the log each other member has."""
+    max_match_index: Index = 0
+    """No peer has acknowledged more."""
     thrifty: "FastQuorum | None" = None
     """None unless new entries go to a fast quorum first (``extensions.thrifty``)."""
 
@@ -555,6 +569,7 @@ class PendingWrites:
         "replaces_all",
         "save_deadline",
         "truncated_from",
+        "writes_hard_state",
     )
 
     def __init__(self, last_index: Index, commit_index: Index, *, now: float) -> None:
@@ -564,6 +579,8 @@ class PendingWrites:
         self.durable_write: WriteId = 0
         self.latency = 0.0
         """How many seconds that write took."""
+        self.writes_hard_state = False
+        """A write with a new term, vote or incarnation is in flight."""
         # The changes since the last write.
         self.hard_state = False
         """The term, the vote or the incarnation changed."""
@@ -583,16 +600,6 @@ class PendingWrites:
         self._hard_state_write: WriteId = 0
         self._newest_checkpoint: WriteId = 0
         self._last_progress = now
-
-    @property
-    def next_write(self) -> WriteId:
-        """The id of the write that will contain the changes of this step."""
-        return self.last_write + 1
-
-    @property
-    def writes_hard_state(self) -> bool:
-        """Whether a write with a new term, vote or incarnation is under way."""
-        return self._hard_state_write > self.durable_write
 
     def save_commit_index(self, commit_index: Index, deadline: float) -> None:
         """Write the commit index no later than ``deadline``, unless the last write has it."""
@@ -620,9 +627,10 @@ class PendingWrites:
         """The next write starts. It contains all changes so far."""
         self.last_write += 1
         if self.replaces_all:
-            self._newest_checkpoint = self.last_write
+            self._newest_checkpoint, self.replaces_all = self.last_write, False
         if self.hard_state:
-            self._hard_state_write = self.last_write
+            self._hard_state_write, self.hard_state = self.last_write, False
+            self.writes_hard_state = True
         self.commit_index = commit_index
         self.configuration_index = configuration_index
         self.save_deadline = inf
@@ -631,12 +639,12 @@ class PendingWrites:
         self._under_way.append((self.last_write, last_index, now))
         self.first_unwritten = last_index + 1
         self.truncated_from = 0
-        self.hard_state = self.replaces_all = False
 
     def finish(self, write_id: WriteId, now: float) -> None:
         """This write is durable, and so is every earlier one."""
         self._last_progress = now
         self.durable_write = write_id
+        self.writes_hard_state = self._hard_state_write > write_id
         writes = self._under_way
         while writes and writes[0][0] <= write_id:
             _, self.durable_index, started = writes.popleft()

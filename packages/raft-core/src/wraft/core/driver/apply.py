@@ -1,10 +1,12 @@
 """Applies committed commands, and finds out which of a peer's proposals are applied already."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from msgspec import Struct
+
 from wraft.core.consensus.configuration import decode_configuration
-from wraft.core.consensus.effects import Applied, ApplyFailed, Input, Output, Resolved
+from wraft.core.consensus.effects import Applied, ApplyFailed, Input
 from wraft.core.consensus.log import Snapshot
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
@@ -17,6 +19,7 @@ from wraft.core.errors import (
     UnsupportedVersion,
 )
 from wraft.core.journal.writer import ORDINARY_SECONDS, Compaction
+from wraft.core.state_machine.replay import Record
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import (
@@ -32,88 +35,97 @@ from wraft.core.types import (
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 
-def apply_committed(  # noqa: C901, PLR0912 - the hot path: no more calls
-    out: Output,
-    machine: StateMachine[Any, Any],
-    proposals: Proposals,
-    queue: DurableQueue,
-    clients: RemoteClients,
-    *,
-    compaction: Compaction,
-    clock: Callable[[], float],
-) -> list[Input]:
-    """Apply the snapshot and the committed entries, and give this member's clients their results.
+class Applier(Struct, frozen=True):
+    """Applies snapshots and committed entries, and gives each result to whoever waits for it.
 
-    Returns the inputs of the next step: results for other members, and proposals of this member
-    that must be repeated. If something cannot be applied, it sets ``StateMachine.problem`` and
-    ignores everything from there on.
+    If something cannot be applied, it sets ``StateMachine.problem`` and ignores what follows.
     """
-    machine.problem, machine.stuck_entry, machine.missing_release = None, 0, 0
-    if out.install is not None:
+
+    machine: StateMachine[Any, Any]
+    proposals: Proposals
+    queue: DurableQueue
+    clients: RemoteClients
+    compaction: Compaction
+    clock: Callable[[], float]
+    put: Callable[[Input], None]
+    """Takes an input of the next step: results for other members, or a proposal to repeat."""
+
+    def install(self, snapshot: Snapshot) -> None:
+        """Replace the state. That may be the way past an entry that it could not apply."""
+        machine = self.machine
+        machine.problem, machine.stuck_entry, machine.missing_release = None, 0, 0
         try:
-            install(out.install, machine)
+            install(snapshot, machine)
         except UnsupportedVersion as error:
-            _stop(machine, str(error), error)
-            return [ApplyFailed(0)]
-        proposals.on_snapshot_installed()
-        queue.on_snapshot_installed()
-        clients.on_snapshot_installed()
-    proposers = {item.index: item for item in out.resolved}
-    remote: list[tuple[NodeId, Answer]] = []
-    follows: list[Input] = []
-    records = machine.replay.select(out.apply)
-    for entry in out.apply:
+            self._stop(0, str(error), error)
+        else:
+            self.proposals.on_snapshot_installed()
+            self.queue.on_snapshot_installed()
+            self.clients.on_snapshot_installed()
+
+    def apply(  # noqa: C901, PLR0912 - the hot path: no more calls
+        self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
+    ) -> None:
+        """Apply entries. ``proposers`` is ``Output.resolved``."""
+        machine, clock = self.machine, self.clock
+        remote: list[tuple[NodeId, Answer]] = []
+        records = machine.replay.select(entries)
+        for entry in entries:
+            try:
+                if records and entry.index - 1 in records:
+                    machine.replay.check(records[entry.index - 1][1])
+                if entry.kind != COMMAND and entry.kind != SKIPPED:  # noqa: PLR1714 - builds no tuple
+                    _take_configuration(entry, machine)
+                    continue
+                started = clock()
+                client, first, outcomes = _apply_commands(entry, machine)
+            except (UnsupportedVersion, StateFailed) as error:
+                self._stop_at(entry, error, records)
+                break
+            # While an app is being written, each edit replays the log, which a snapshot replaces.
+            if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
+                self.compaction.on_slow_entry(seconds, len(outcomes))
+            if client == self.proposals.client:
+                count = machine.sessions.command_count
+                if again := self.proposals.on_applied(first, outcomes, entry.data, count):
+                    self.put(again)
+            elif client in self.queue.clients:
+                self.queue.on_applied(first, outcomes, entry.data)
+            elif client in self.clients.connected:
+                count = machine.sessions.command_count
+                self.clients.on_applied(client, first, outcomes, entry.data, count)
+            elif entry.index in proposers:
+                origin, first = proposers[entry.index]
+                for request, outcome in enumerate(outcomes, first):
+                    if outcome.status != EXPIRED:
+                        remote.append((origin, Answer(request, outcome.status, outcome.data)))
+        if remote:
+            self.put(Applied(tuple(remote)))
+        if machine.program is not machine.own and entries:
+            self._update_state(entries[-1].index)
+
+    def _update_state(self, applied: Index) -> None:
         try:
-            if entry.index - 1 in records:
-                machine.replay.check(records[entry.index - 1][1])
-            if entry.kind not in (COMMAND, SKIPPED):
-                _take_configuration(entry, machine)
-                continue
-            started = clock()
-            client, first, outcomes = _apply_commands(entry, machine)
-        except (UnsupportedVersion, StateFailed) as error:
-            if isinstance(error, ReplayMismatch):
-                _stop(machine, str(error), error)
-                machine.stuck_entry = records[entry.index - 1][0]
-            else:
-                _stop(machine, f"entry {entry.index} cannot be applied: {error}", error)
-                machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
-            follows.append(ApplyFailed(entry.index - 1))
-            break
-        # While an app is being written, each edit replays the log, which a snapshot would replace.
-        if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
-            compaction.on_slow_entry(seconds, len(outcomes))
-        count = machine.sessions.command_count
-        if client == proposals.client:
-            again = proposals.on_applied(first, outcomes, entry.data, count)
-            if again is not None:
-                follows.append(again)
-        elif client in queue.clients:
-            queue.on_applied(first, outcomes, entry.data)
-        elif client in clients.connected:
-            clients.on_applied(client, first, outcomes, entry.data, count)
-        elif entry.index in proposers:
-            remote.extend(_answers(proposers[entry.index], outcomes))
-    if remote:
-        follows.append(Applied(tuple(remote)))
-    if machine.program is not machine.own and out.apply:
-        follows += _update_state(machine, out.apply[-1].index)
-    return follows
+            self.machine.update_state()
+        except UnsupportedVersion as error:
+            if self.machine.problem is None:
+                self._stop(applied, str(error), error)
 
+    def _stop_at(
+        self, entry: Entry, error: RaftError, records: Mapping[Index, tuple[Index, Record]]
+    ) -> None:
+        applied = entry.index - 1
+        if isinstance(error, ReplayMismatch):
+            self._stop(applied, str(error), error)
+            self.machine.stuck_entry = records[applied][0]
+        else:
+            self._stop(applied, f"entry {entry.index} cannot be applied: {error}", error)
+            self.machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
 
-def _update_state(machine: StateMachine[Any, Any], applied: Index) -> list[Input]:
-    try:
-        machine.update_state()
-    except UnsupportedVersion as error:
-        if machine.problem is None:
-            _stop(machine, str(error), error)
-            return [ApplyFailed(applied)]
-    return []
-
-
-def _stop(machine: StateMachine[Any, Any], problem: str, error: RaftError) -> None:
-    machine.problem = problem
-    machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
+    def _stop(self, applied: Index, problem: str, error: RaftError) -> None:
+        self.machine.problem = problem
+        self.machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
+        self.put(ApplyFailed(applied))
 
 
 def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
@@ -162,13 +174,6 @@ def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:
         machine.timeline.cluster = configuration.cluster
         if begins_generation(entry.term):
             machine.on_forced(configuration.forced_at)
-
-
-def _answers(item: Resolved, outcomes: Sequence[Outcome]) -> Iterable[tuple[NodeId, Answer]]:
-    """Return the answers for the member that proposed an entry, except for expired sessions."""
-    for request, outcome in enumerate(outcomes, item.request):
-        if outcome.status != EXPIRED:
-            yield item.origin, Answer(request, outcome.status, outcome.data)
 
 
 def split_forwarded(

@@ -11,7 +11,7 @@ import logging
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import Any, Final, NamedTuple, cast, get_args
+from typing import Any, Final, NamedTuple, get_args
 
 from msgspec.structs import replace
 
@@ -33,6 +33,7 @@ from wraft.core.consensus.effects import (
     Received,
     SnapshotTaken,
     StepDown,
+    Write,
 )
 from wraft.core.consensus.extensions.amnesia import own_incarnation
 from wraft.core.consensus.extensions.state_versions import outdated_members, refuse_too_new
@@ -40,7 +41,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership.bootstrap import awaits_voters
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state import RaftState
-from wraft.core.driver.apply import apply_committed, split_forwarded
+from wraft.core.driver.apply import Applier, split_forwarded
 from wraft.core.driver.audit import Audit
 from wraft.core.driver.corruption import CorruptionCheck
 from wraft.core.driver.datagrams import DatagramRouter
@@ -76,7 +77,7 @@ from wraft.core.errors import (
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, NodeId, RequestId, Role, WriteId, name_of
+from wraft.core.types import Entry, Index, NodeId, RequestId, Role, Term, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import (
     OVERLOADED,
@@ -86,7 +87,6 @@ from wraft.core.wire.messages import (
     Forward,
     LogSurvey,
     MembersChange,
-    Message,
     StateChunk,
     StateRequest,
 )
@@ -119,12 +119,12 @@ class Driver:
 
     # For speed, as in ``RaftState``.
     __slots__ = (
+        "_applier",
+        "_asked_leader",
         "_compaction",
         "_config",
-        "_has_stepped",
         "_inbox",
         "_journal",
-        "_last_leader",
         "_log_clock",
         "_machine",
         "_needed_peers",
@@ -147,6 +147,7 @@ class Driver:
         "dropped",
         "durable_snapshot_index",
         "error_type",
+        "is_routine",
         "operations",
         "peer_headers",
         "problem",
@@ -177,6 +178,8 @@ class Driver:
         """Why this member has stopped; None while it runs."""
         self.error_type = ""
         """The class of the error that has stopped it."""
+        self.is_routine = False
+        """During ``pumped``: the status is as at the last call, apart from indexes and counters."""
         self._pumping = False
         self.audit = Audit(raft)
         self.dropped = DroppedMessages()
@@ -186,7 +189,6 @@ class Driver:
         self._machine = machine
         self._proposals = proposals
         self._queue = queue
-        self._has_stepped = False
         self.clients = RemoteClients()
         self._timers = StateTimers(config, raft, machine, proposals)
         self._log_clock = LogClock(config, raft, machine, wall_clock)
@@ -199,6 +201,9 @@ class Driver:
             limit=MAX_PENDING,
         )
         self._inbox: list[Input] = []
+        self._applier = Applier(
+            machine, proposals, queue, self.clients, self._compaction, clock, self._enqueue
+        )
         self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
@@ -220,7 +225,8 @@ class Driver:
         """A durable write that has no effect: the next step reports it."""
         self.durable_snapshot_index = self._compaction.snapshot_index
         """The last entry in the latest snapshot that the storage has confirmed."""
-        self._last_leader: tuple[object, object] = (None, 0)
+        self._asked_leader: tuple[NodeId | None, Term] | None = None
+        """The leader that has been sent all pending requests."""
         self._needed_peers: NeededPeers | None = None
         self._on_needed_peers: Callable[[NeededPeers], None] | None = None
 
@@ -269,8 +275,10 @@ class Driver:
             return proposals.add(command, self._now, timeout, done, state_version, in_use=in_use)
         now = self.clock()
         request = proposals.add(command, now, timeout, done, state_version, in_use=in_use)
-        if proposals.is_ready():
-            self._schedule_step(now, at_once=len(proposals) == 1)
+        if len(proposals.pending) == 1:
+            self._pump()
+        elif proposals.is_ready():
+            self._schedule_step(now)
         return request
 
     def submit_many(
@@ -345,9 +353,11 @@ class Driver:
         if reason := self._machine.problem or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
-        at_once = not len(self._reads)
         read = self._reads.add(done, now, timeout)
-        self._schedule_step(now, at_once=at_once)
+        if len(self._reads) == 1:
+            self._pump()
+        else:
+            self._schedule_step(now)
         return read
 
     def forget_read(self, read: PendingRead) -> None:
@@ -356,7 +366,7 @@ class Driver:
 
     def request_snapshot(self) -> None:
         """Store a snapshot of the state as soon as possible, in place of the journal."""
-        self.raft.wants_snapshot = True
+        self.raft.wants_snapshot, self.is_routine = True, False
         self.tick()
 
     def snapshot_of_state(self) -> bytes:
@@ -390,11 +400,9 @@ class Driver:
             "is no cluster, start it once, with `wraft init` or `Admin.bootstrap`"
         )
 
-    def _schedule_step(self, now: float, *, at_once: bool) -> None:
-        """Make a step now, or one for all requests of this turn of the event loop."""
-        if at_once:
-            self._pump()
-        elif self.deadline > now and not self._pumping:
+    def _schedule_step(self, now: float) -> None:
+        """Make one step for all requests of this turn of the event loop."""
+        if self.deadline > now and not self._pumping:
             self.deadline = now
             self._pumped()
 
@@ -469,11 +477,13 @@ class Driver:
         if self.problem is not None:
             return
         try:
-            start = self.peer_headers.check(peer, payload)
-            if not start:
-                self._pump()
-                return
-            message = decode_any_message(payload, start)
+            header = self.peer_headers.accepted.get(peer)
+            if header is None or not payload.startswith(header):
+                self.is_routine = False
+                if (header := self.peer_headers.check(peer, payload)) is None:
+                    self._pump()
+                    return
+            message: Any = decode_any_message(payload, len(header))
             if (term := getattr(message, "term", 0)) > self.raft.term:
                 self.peer_headers.check_term(peer, term)
         except (MalformedMessage, UnsupportedVersion) as error:
@@ -484,24 +494,25 @@ class Driver:
             self.halt(error)
             return
         if type(message) in _DRIVER_MESSAGES:
-            self._take_own(peer, cast("DriverMessage", message))
-            return
-        if len(self._inbox) >= MAX_PENDING:
+            self._take_own(peer, message)
+        elif len(self._inbox) >= MAX_PENDING:
             self.dropped.count += 1
-            return
-        if type(message) is Forward:
-            message = self._take_new(peer, message)
-        self._inbox.append(Received(peer, cast("Message", message)))
-        self._pump()
+        else:
+            if type(message) is Forward:
+                message = self._take_new(peer, message)
+            self._inbox.append(Received(peer, message))
+            self._pump()
 
     def _take_own(self, peer: NodeId, message: DriverMessage) -> None:
         """Take a message that the algorithm never sees."""
         if isinstance(message, Datagrams):
             self.datagrams.on_datagrams(peer, message, self.clock())
-        elif isinstance(message, StateRequest | StateChunk):
-            self.state_copies.on_message(peer, message)
         else:
-            self.corruption.on_message(peer, message)
+            self.is_routine = False
+            if isinstance(message, StateRequest | StateChunk):
+                self.state_copies.on_message(peer, message)
+            else:
+                self.corruption.on_message(peer, message)
         self._pump(tick=self.corruption.copy is not None)
 
     def send_datagram(self, data: bytes, to: NodeId) -> None:
@@ -521,6 +532,7 @@ class Driver:
         return new
 
     def _drop(self, peer: NodeId, error: RaftError) -> None:
+        self.is_routine = False
         if self.dropped.drop(peer, error) and not self._pumping:
             self._pumped()
 
@@ -571,7 +583,7 @@ class Driver:
         """
         if self.problem is not None:
             return
-        self.problem = str(error)
+        self.problem, self.is_routine = str(error), False
         self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
@@ -623,6 +635,19 @@ class Driver:
             self._pumping = False
         self.deadline = self._next_deadline()
         self._pumped()
+        if not self.is_routine:
+            self.is_routine = not self._needs_attention()
+
+    def _needs_attention(self) -> bool:
+        """Whether something unusual lasts, which each step must look at."""
+        return bool(
+            self._asked_leader is None
+            or self._machine.problem is not None
+            or self.raft.wants_snapshot
+            or self.raft.configuration_index != self.audit.index
+            or self.corruption.copy is not None
+            or self.peer_headers.other_clusters
+        )
 
     def _next_deadline(self) -> float:
         if self.problem is not None:  # Nobody handles the deadlines of what still waits.
@@ -640,10 +665,11 @@ class Driver:
             self.corruption.deadline,
         )
 
-    def _make_steps(self, *, tick: bool) -> None:  # noqa: C901 - the hot path: no more calls
+    def _make_steps(self, *, tick: bool) -> None:
         raft = self.raft
         now = self._now = self.clock()
         if now >= self.deadline:
+            self.is_routine = False
             self._inbox.extend(self._proposals.due(now))
             self._inbox.extend(self.operations.due(now))
             self._reads.due(now)
@@ -654,41 +680,64 @@ class Driver:
             self.corruption.due(now)
             if now >= self._queue.deadline:
                 self._inbox.extend(self._queue.retry(now, raft))
-        steps = 0
-        while self._is_step_due(tick=tick):
-            if steps:
-                now = self._now = self.clock()
-            if steps == _MAX_STEPS:
-                self.deadline = now
-                break
+        proposals, steps = self._proposals, 0
+        while self.problem is None:  # A callback may halt the member.
+            inputs = self._inbox
+            if self._reads.is_ready:
+                inputs.append(self._reads.take(now))
+            if proposals.waiting and proposals.is_ready():
+                inputs.append(proposals.take(now, self._machine.sessions.command_count))
+            if steps or not tick:
+                if not inputs:
+                    break
+                if steps:
+                    now = self._now = self.clock()
+                if steps == _MAX_STEPS:
+                    self.deadline = now
+                    break
             steps += 1
-            tick = False
+            self._inbox = []
+            if self._unreported_write:
+                inputs.insert(0, Persisted(self._unreported_write))
+                self._unreported_write = 0
             time = self._log_clock.stamp(now) if self._machine.takes_context else 0
-            out = raft.step(now, self._take_inputs(now), time)
-            leader = (raft.leader, raft.term)
-            is_new = leader != self._last_leader
-            if is_new or raft.configuration is not self.peer_headers.configuration:
-                self._update_header()
-                self._update_needed_peers()
-            if self.peer_headers.other_clusters:
-                self.peer_headers.greet_other_clusters(now)
-            self._last_leader = leader
-            if raft.configuration_index != self.audit.index:
-                self.audit.update()
-            self._carry_out(out)
-            if self._queue.commands:
-                self._inbox.extend(self._queue.take(now, raft))
-            if is_new:
-                self._ask_new_leader()
-            if self._machine.problem is not None:
-                self._end_hopeless_proposals(self._machine.problem)
-            if raft.removed:
-                self._halt_removed()
+            out = self.raft.step(now, inputs, time)
+            self.deadline = out.deadline
+            if out.is_routine and self.is_routine:
+                self._carry_out(out)
+            else:
+                self._carry_out_changes(out)
 
-    def _update_header(self) -> None:
+    def _carry_out_changes(self, out: Output) -> None:
+        """Carry out a step in which anything may have changed."""
+        raft, self.is_routine = self.raft, False
+        earlier, self._asked_leader = self._asked_leader, (raft.leader, raft.term)
+        has_new_leader = earlier != self._asked_leader
         if self.peer_headers.update():
             self._outbox.header = self.peer_headers.encoded
             self.peer_headers.greet_all()
+        self._update_needed_peers()
+        if self.peer_headers.other_clusters:
+            self.peer_headers.greet_other_clusters(self._now)
+        if raft.configuration_index != self.audit.index:
+            self.audit.update()
+        self._carry_out(out)
+        if self.problem is None and self.corruption.repair():
+            self._update_timers()
+            self._take_snapshot(is_repaired=True)
+        if self.problem is None and raft.wants_snapshot:
+            self._take_snapshot()
+        self.quota.check()
+        if out.replies:
+            self._inbox += self.operations.on_replies(out.replies, self.clock())
+        for peer, message in out.incompatible:
+            self.dropped.add_incompatible(peer, message)
+        if has_new_leader:
+            self._ask_new_leader()
+        if self._machine.problem is not None:
+            self._end_hopeless_proposals(self._machine.problem)
+        if raft.removed:
+            self._halt_removed()
 
     def _update_needed_peers(self) -> None:
         if self._on_needed_peers is not None:
@@ -696,23 +745,6 @@ class Driver:
             if needed != self._needed_peers:
                 self._needed_peers = needed
                 self._on_needed_peers(needed)
-
-    def _is_step_due(self, *, tick: bool) -> bool:
-        """Whether there is something to do. A callback may have halted the member meanwhile."""
-        if tick or self._inbox or self._reads.is_ready:
-            return self.problem is None
-        return bool(self._proposals.waiting) and self._proposals.is_ready() and self.problem is None
-
-    def _take_inputs(self, now: float) -> list[Input]:
-        inputs, self._inbox = self._inbox, []
-        if self._reads.is_ready:
-            inputs.append(self._reads.take(now))
-        if self._proposals.waiting and self._proposals.is_ready():
-            inputs.append(self._proposals.take(now, self._machine.sessions.command_count))
-        if self._unreported_write:
-            inputs.insert(0, Persisted(self._unreported_write))
-            self._unreported_write = 0
-        return inputs
 
     def _ask_new_leader(self) -> None:
         """Repeat all pending requests: the last leader may not have answered them."""
@@ -728,72 +760,53 @@ class Driver:
         self._inbox.extend(self._queue.retry(self.clock(), self.raft))
 
     def _carry_out(self, out: Output) -> None:
-        is_first, self._has_stepped = not self._has_stepped, True
-        self.deadline = out.deadline
-        self._outbox.send_when_durable(out.sends)
-        write = out.write
-        if write is not None:
-            snapshot_index = write.snapshot.index if isinstance(write, Checkpoint) else 0
-            self._journal.write(write, partial(self._on_written, write.id, snapshot_index))
+        if out.sends:
+            self._outbox.send_when_durable(out.sends)
+        if (write := out.write) is not None:
+            self._journal.write(write, partial(self._on_written, write))
             if self.problem is not None:
-                if is_first:  # It applies the journal, so the halted member can be read.
+                if write.id == 1:  # The first step applies the journal, so the member can be read.
                     self._apply(out)
                 return
         if out.apply or out.install is not None:
             self._apply(out)
-        if self.corruption.copy is not None and self.problem is None and self.corruption.repair():
-            self._update_timers()
-            self._take_snapshot(is_repaired=True)
-        due = out.apply and self._compaction.is_due(self.raft.applied_index)
-        if (due or self.raft.wants_snapshot) and self.problem is None:
-            self._take_snapshot()
-        if out.apply or type(write) is Checkpoint:
-            self.quota.check()
         if out.answers:
             self._proposals.on_answers(out.answers)
             self._queue.on_answers(out.answers)
             self.clients.on_answers(out.answers)
-        if out.replies:
-            self._inbox.extend(self.operations.on_replies(out.replies, self.clock()))
         if out.reads:
             self._reads.on_ready(out.reads)
-        for peer, sentence in out.incompatible:
-            self.dropped.add_incompatible(peer, sentence)
+        if self._queue.commands:
+            self._inbox += self._queue.take(self._now, self.raft)
 
     def _apply(self, out: Output) -> None:
-        """Apply the snapshot and the entries, and pause where the leader wants a digest."""
-        corruption = self.corruption
-        later = self.raft.applied_index - corruption.stop_at
-        if corruption.stop_at and later >= 0:
-            count = len(out.apply) - later
-            if count > 0 or (count == 0 and out.install is not None):
-                self._apply_part(replace(out, apply=out.apply[:count]))
-                corruption.answer()
-                if self._machine.problem is not None:
-                    return
-                out = replace(out, install=None, apply=out.apply[count:])
-            corruption.stop_at = 0
-        self._apply_part(out)
-        corruption.on_change(self._now, out.apply)
+        machine, corruption, entries = self._machine, self.corruption, out.apply
+        if out.install is not None:
+            self._applier.install(out.install)
+        if 0 < corruption.stop_at <= self.raft.applied_index:
+            entries = self._apply_until_digest(out)
+        if machine.problem is None:
+            self._applier.apply(entries, out.resolved)
+        if machine.problem is not None:
+            self._on_state_failed(machine.problem)
+        if machine.takes_context or self.raft.leadership is not None:
+            self._update_timers()
+            corruption.on_change(self._now, entries)
+        if self._compaction.is_due(self.raft.applied_index) and self.problem is None:
+            self._take_snapshot()
+        if machine.program.sized is not None:
+            self.quota.check()
 
-    def _apply_part(self, out: Output) -> None:
-        had_failed = self._machine.problem is not None
-        follows = apply_committed(
-            out,
-            self._machine,
-            self._proposals,
-            self._queue,
-            self.clients,
-            compaction=self._compaction,
-            clock=self.clock,
-        )
-        self._update_timers()
-        if self.problem is None:  # A callback may have halted the member.
-            self._inbox.extend(follows)
-        if self._machine.problem is not None:
-            self._on_state_failed(self._machine.problem)
-        elif had_failed:  # A leader's snapshot has replaced the entry.
-            self._last_leader = (None, 0)  # Tell the peers.
+    def _apply_until_digest(self, out: Output) -> Sequence[Entry]:
+        """Stop at the entry of which the leader wants a digest. Return the remaining entries."""
+        count = len(out.apply) - (self.raft.applied_index - self.corruption.stop_at)
+        self.corruption.stop_at, self.is_routine = 0, False
+        if count < (1 if out.install is None else 0):
+            return out.apply
+        if self._machine.problem is None:
+            self._applier.apply(out.apply[:count], out.resolved)
+        self.corruption.answer()
+        return out.apply[count:]
 
     def _update_timers(self) -> None:
         self._timers.on_applied(self._now)
@@ -808,8 +821,8 @@ class Driver:
             problem,
         )
         self._reads.fail_all(lambda: StateFailed(problem))
-        # In the next step: tell the peers, and ask the leader for the results of pending proposals.
-        self._last_leader = (None, 0)
+        # The leader must now send the results of pending proposals.
+        self._asked_leader, self.is_routine = None, False
 
     def _end_hopeless_proposals(self, problem: str) -> None:
         """If no voter can apply the log, there is no leader until an operator acts."""
@@ -818,9 +831,7 @@ class Driver:
             reason = f"no member can apply the log, so this command may be applied later: {problem}"
             self._proposals.fail_all(lambda: OutcomeUnknown(reason))
 
-    def _on_written(
-        self, write_id: WriteId, snapshot_index: Index, error: Exception | None
-    ) -> None:
+    def _on_written(self, write: Write | Checkpoint, error: Exception | None) -> None:
         """The storage has stored this write, or refused it."""
         if self.problem is not None:
             return
@@ -828,14 +839,17 @@ class Driver:
             _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)
             self.halt(StorageFailed(f"the storage refused a write: {error}"))
             return
-        if snapshot_index:
-            self.durable_snapshot_index = snapshot_index
-        self._outbox.durable_write = write_id
+        if type(write) is Checkpoint:
+            self.durable_snapshot_index = write.snapshot.index
+        self._outbox.durable_write = write.id
         if self._outbox.waiting_for_disk:
             self._outbox.send_waiting()
-        self._unreported_write = 0 if self.raft.awaits_write() else write_id
-        if not self._unreported_write:
-            self.put(Persisted(write_id))
+        if self.raft.awaits_write():
+            self._unreported_write = 0
+            self._inbox.append(Persisted(write.id))
+            self._pump()
+        else:
+            self._unreported_write = write.id
 
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Give the algorithm a snapshot of the state, which has applied all of its entries."""

@@ -55,8 +55,6 @@ class PeerHeaders:
         send: Callable[[Send], None],
     ) -> None:
         self.other_clusters: dict[NodeId, OtherCluster] = {}
-        self.configuration = raft.configuration
-        """The configuration at the last ``update``."""
         self._own = own_header(raft)
         self.encoded = encode_header(self._own)
         """The header of this member's messages."""
@@ -66,8 +64,8 @@ class PeerHeaders:
         self._send = send
         self._received: dict[NodeId, Header] = {}
         """The latest header of each peer. That in ``raft`` may be older, until the next step."""
-        self._accepted: dict[NodeId, bytes] = {}
-        """The start of each peer's messages, since its header was checked."""
+        self.accepted: dict[NodeId, bytes] = {}
+        """The encoded header of each peer that ``check`` has accepted. It needs no second check."""
         self._greeting = self._make_greeting()
         """The latest greeting."""
         self._next_greeting = -inf
@@ -79,35 +77,31 @@ class PeerHeaders:
 
         :raises WrongApp: a keeper has sent the configuration of another app. It is not stored yet
         """
-        self.configuration = self._raft.configuration
-        if are_other_apps(self.configuration.app, self._raft.app):
-            raise wrong_app(_CLUSTER, self.configuration.app, self._raft.app)
+        if are_other_apps(self._raft.configuration.app, self._raft.app):
+            raise wrong_app(_CLUSTER, self._raft.configuration.app, self._raft.app)
         own = own_header(self._raft)
         if own == self._own:
             return False
         self._own, self.encoded = own, encode_header(own)
-        self._accepted.clear()  # Other peers may be acceptable now.
+        self.accepted.clear()  # Other peers may be acceptable now.
         return True
 
     def peers_changed(self, connected: AbstractSet[NodeId]) -> None:
         """Greet new peers, and forget those that are gone."""
-        for known in (self._received, self._accepted, self.other_clusters):
+        for known in (self._received, self.accepted, self.other_clusters):
             for peer in known.keys() - connected:
                 del known[peer]
         new = connected - self._raft.connected
         if new and own_header(self._raft) != NO_HEADER:
             self._greet(tuple(sorted(new)))
 
-    def check(self, peer: NodeId, payload: bytes) -> int:
-        """Return the size of the header, or 0 if the message does not count.
+    def check(self, peer: NodeId, payload: bytes) -> bytes | None:
+        """Return the encoded header, or None if the message does not count.
 
         :raises MalformedMessage, UnsupportedVersion: its header cannot be read
         :raises WrongApp: this member has no cluster, and the peer's is of another app
         """
-        start = self._accepted.get(peer)
-        if start is not None and payload.startswith(start):
-            return len(start)
-        return header_size(payload) if self._accepts(peer, payload) else 0
+        return self.accepted[peer] if self._accepts(peer, payload) else None
 
     def check_term(self, peer: NodeId, term: Term) -> None:
         """Check a newer term in a message that counts. A wrong generation would stop this member.
@@ -121,7 +115,7 @@ class PeerHeaders:
     def _accepts(self, peer: NodeId, payload: bytes) -> bool:
         raft = self._raft
         header, own = decode_header(payload), own_header(raft)
-        self._accepted.pop(peer, None)  # If the peer returns to that header, it is news again.
+        self.accepted.pop(peer, None)  # If the peer returns to that header, it is news again.
         known = self._received.get(peer, raft.headers.get(peer, NO_HEADER))
         self._received[peer] = header
         if header != known:
@@ -141,7 +135,7 @@ class PeerHeaders:
             self._dropped.count += 1
             self._dropped.add_incompatible(peer, refusal)
             return False
-        self._accepted[peer] = payload[: header_size(payload)]
+        self.accepted[peer] = payload[: header_size(payload)]
         return True
 
     def _on_other_cluster(self, peer: NodeId, header: Header, message: AnyMessage) -> None:

@@ -56,23 +56,18 @@ SMALL_BATCH: Final = 64
 """Up to this many proposals always share an entry. A message and a record cost as much as ten."""
 
 
-class ProposalBatch:
+class ProposalBatch(Struct, eq=False):
     """The proposals ``requests``, encoded as ``data``. They are proposed and retried together."""
 
-    __slots__ = ("attempts", "data", "requests", "retry_at", "state_version", "uncertain")
-
-    def __init__(
-        self, requests: range, data: bytes, retry_at: float, state_version: int = 0
-    ) -> None:
-        self.requests = requests
-        self.data = data
-        self.retry_at = retry_at
-        self.state_version = state_version
-        """See ``ForwardedProposal``."""
-        self.attempts = 1
-        """How many attempts can still reach the log."""
-        self.uncertain = False
-        """A snapshot replaced entries that this member did not apply. They may include this one."""
+    requests: range
+    data: bytes
+    retry_at: float
+    state_version: int = 0
+    """See ``ForwardedProposal``."""
+    attempts: int = 1
+    """How many attempts can still reach the log."""
+    uncertain: bool = False
+    """A snapshot replaced entries that this member did not apply. They may include this one."""
 
     def retry(self, retry_at: float) -> Proposed:
         """Propose it again; the next retry is at ``retry_at``."""
@@ -166,7 +161,7 @@ class Proposals:
         self._limit = limit
         self._max_bytes = max_bytes
         self._batch_bytes = batch_bytes
-        self._pending: dict[RequestId, _Pending] = {}
+        self.pending: dict[RequestId, _Pending] = {}
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
         self._alone: dict[RequestId, tuple[int, int, str]] = {}
@@ -190,7 +185,7 @@ class Proposals:
         )
 
     def __len__(self) -> int:
-        return len(self._pending)
+        return len(self.pending)
 
     # --- from the call to the log --------------------------------------------------------------
 
@@ -215,15 +210,15 @@ class Proposals:
         size = len(command)
         if size > self._batch_bytes:  # Saves a call for nearly all commands.
             require_proposable(command, self._sender)
-        if len(self._pending) >= self._limit:
+        if len(self.pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
-        if self._bytes + size > self._max_bytes and self._pending:
+        if self._bytes + size > self._max_bytes and self.pending:
             raise Overloaded("bytes of proposals", self._max_bytes)
         self._bytes += size
         request = self._next
         self._next += 1
         expires = now + timeout
-        self._pending[request] = _Pending(size, expires, done)
+        self.pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
         if state_version > in_use:
             self._alone[request] = 1, state_version, ""
@@ -260,9 +255,9 @@ class Proposals:
                 f"these are {count} commands of {needed} bytes, but the limits are {self._limit} "
                 f"commands and {MAX_PROPOSAL_BYTES} bytes: propose fewer"
             )
-        if len(self._pending) + count > self._limit:
+        if len(self.pending) + count > self._limit:
             raise Overloaded("proposals", self._limit)
-        if self._bytes + size > self._max_bytes and self._pending:
+        if self._bytes + size > self._max_bytes and self.pending:
             raise Overloaded("bytes of proposals", self._max_bytes)
         outcomes: dict[RequestId, Outcome] = {}
         missing = count
@@ -280,7 +275,7 @@ class Proposals:
 
         expires = now + timeout
         for request, command in zip(requests, commands, strict=True):
-            self._pending[request] = _Pending(len(command), expires, partial(gather, request))
+            self.pending[request] = _Pending(len(command), expires, partial(gather, request))
         self._bytes += size
         self._next += count
         self.waiting += commands
@@ -294,7 +289,7 @@ class Proposals:
         If many other proposals are pending, a few wait for the next results: clients often propose
         again as soon as they get one, and a larger batch is cheaper.
         """
-        return bool(self.waiting) and len(self.waiting) * MAX_SMALL_BATCHES >= len(self._pending)
+        return len(self.waiting) * MAX_SMALL_BATCHES >= (len(self.pending) or 1)
 
     def take(self, now: float, proposed_at: int) -> Proposed:
         """Return the next batch, to be proposed in the next step.
@@ -302,23 +297,24 @@ class Proposals:
         :param proposed_at: the state's number of applied commands, see ``SessionCommands``
         """
         waiting = self.waiting
-        first = self._next - len(waiting)
+        first, version, sender = self._next - len(waiting), 0, ""
         if first in self._alone:
             count, version, sender = self._alone.pop(first)
             commands = tuple(waiting[:count])
+        elif len(waiting) == 1:
+            commands = tuple(waiting)
         else:
-            commands = take_fitting(waiting, len(self._pending), self._batch_bytes)
-            version, sender = 0, ""
+            commands = take_fitting(waiting, len(self.pending), self._batch_bytes)
             if self._alone:
                 commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
         requests = range(first, first + len(commands))
         data = self._encode(first, commands, proposed_at, sender)
-        batch = ProposalBatch(requests, data, now + self._retry_interval, version)
-        if self._is_pending(batch):  # The clients may have cancelled all of it.
-            self._batches[first] = batch
-            self.deadline = min(self.deadline, batch.retry_at)
-        return batch.proposed
+        if not self.pending.keys().isdisjoint(requests):  # Clients may have cancelled all of it.
+            retry_at = now + self._retry_interval
+            self._batches[first] = ProposalBatch(requests, data, retry_at, version)
+            self.deadline = min(self.deadline, retry_at)
+        return Proposed(first, data, version)
 
     def retry_all(self, now: float) -> list[Proposed]:
         """Propose all batches again, because there is a new leader."""
@@ -335,7 +331,7 @@ class Proposals:
             batch.retry(retry_at) for batch in self._batches.values() if batch.retry_at <= now
         ]
         self.deadline = min(
-            min((item.expires for item in self._pending.values()), default=inf),
+            min((item.expires for item in self.pending.values()), default=inf),
             min((batch.retry_at for batch in self._batches.values()), default=inf),
         )
         return retried
@@ -381,7 +377,7 @@ class Proposals:
         :param attempt: the data of its entry
         """
         expired = False
-        close = self._pending.pop
+        close = self.pending.pop
         for request, outcome in enumerate(outcomes, first):
             if outcome.status == EXPIRED:
                 expired = True
@@ -432,8 +428,8 @@ class Proposals:
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:
         """End all proposals, because this member stops."""
-        items = list(self._pending.values())
-        self._pending.clear()
+        items = list(self.pending.values())
+        self.pending.clear()
         self._batches.clear()
         self.waiting.clear()
         self._alone.clear()
@@ -457,12 +453,12 @@ class Proposals:
         A proposal is certainly not applied if no attempt can reach the log and its whole batch ends
         with it: otherwise the batch is proposed again as a whole.
         """
-        expired = {request: item for request, item in self._pending.items() if item.expires <= now}
+        expired = {request: item for request, item in self.pending.items() if item.expires <= now}
         unsent = {
             request
             for batch in self._batches.values()
             if not batch.attempts
-            and all(request in expired for request in batch.pending(self._pending))
+            and all(request in expired for request in batch.pending(self.pending))
             for request in batch.requests
         }
         unsent.update(self._drop_waiting(expired))
@@ -484,7 +480,7 @@ class Proposals:
         Others like them must stay: the numbers in a batch have no gaps.
         """
         first = after = self._next - len(self.waiting)
-        while after < self._next and (after in expired or after not in self._pending):
+        while after < self._next and (after in expired or after not in self.pending):
             self._alone.pop(after, None)
             after += 1
         del self.waiting[: after - first]
@@ -496,7 +492,7 @@ class Proposals:
         self, first: RequestId, commands: tuple[bytes, ...], proposed_at: int, sender: str = ""
     ) -> bytes:
         # Finding the first key of a dict gets slower with each key removed from its front.
-        while self._oldest < self._next and self._oldest not in self._pending:
+        while self._oldest < self._next and self._oldest not in self.pending:
             self._oldest += 1
         return encode_session_commands(
             SessionCommands(
@@ -506,15 +502,12 @@ class Proposals:
 
     def _close(self, request: RequestId) -> _Pending | None:
         """Remove a proposal. Call ``_drop_closed_batches`` after the last one."""
-        item = self._pending.pop(request, None)
+        item = self.pending.pop(request, None)
         if item is not None:
             self._bytes -= item.size
         return item
 
-    def _is_pending(self, batch: ProposalBatch) -> bool:
-        return not self._pending.keys().isdisjoint(batch.requests)
-
     def _drop_closed_batches(self) -> None:
-        closed = [first for first, batch in self._batches.items() if not self._is_pending(batch)]
-        for first in closed:
-            del self._batches[first]
+        for first, batch in [*self._batches.items()]:
+            if self.pending.keys().isdisjoint(batch.requests):
+                del self._batches[first]

@@ -113,6 +113,7 @@ class Compaction:
         self._checkpoint_bytes = restored.checkpoint_bytes
         self._factor = threshold_factor(restored.node_id)
         self._max_entries = ceil(config.snapshot_entries * self._factor)
+        self._max_bytes = max(SNAPSHOT_BYTES, self._checkpoint_bytes) * self._factor
         self._storage = storage
         self._is_short_of_space = False
         self._checked_at = 0
@@ -138,6 +139,7 @@ class Compaction:
         self.problem = None
         self._record_bytes = 0
         self._checkpoint_bytes = size
+        self._max_bytes = max(SNAPSHOT_BYTES, size) * self._factor
         self._checked_at = self._postponed_at = 0
         self._is_short_of_space = False
         self.is_slow, self._slow_seconds = False, 0.0
@@ -150,9 +152,9 @@ class Compaction:
         grown = self._record_bytes - self._postponed_at
         return (
             (entries >= self._max_entries and not self._postponed_at)
-            or grown >= max(SNAPSHOT_BYTES, self._checkpoint_bytes) * self._factor
+            or grown >= self._max_bytes
             or self.is_slow
-            or self._needs_space(grown)
+            or (self._storage is not None and self._needs_space(self._storage, grown))
         )
 
     def take_snapshot(self, machine: StateMachine[Any, Any]) -> bytes | str:
@@ -172,16 +174,14 @@ class Compaction:
             return f"the storage has no space for a snapshot of {len(data)} bytes"
         return data
 
-    def _needs_space(self, grown: int) -> bool:
+    def _needs_space(self, storage: BoundedStorage, grown: int) -> bool:
         """Whether the storage runs out of space.
 
         It must have space for the next checkpoint beside the journal that this one replaces.
         """
-        if self._storage is None:
-            return False
         if self._record_bytes - self._checked_at >= _CHECK_INTERVAL:
             self._checked_at = self._record_bytes
-            free = self._storage.free_space()
+            free = storage.free_space()
             needed = max(2 * self._checkpoint_bytes, SNAPSHOT_BYTES)
             self._is_short_of_space = free is not None and free < needed
         return self._is_short_of_space and grown >= max(

@@ -40,8 +40,8 @@ class Notifications(Generic[Command, Result]):
         self._applied_index: Index = 0
         self._repairs = 0
         self._last_status: object = None
-        self._causes: object = None
-        """What events and the status depended on when they were looked at last; None: look."""
+        self._dropped: int | None = None
+        """The count of dropped messages at the last look; None: a new observer needs a look."""
 
     def start(self, driver: Driver) -> None:
         """The member starts. Events are changes from now on."""
@@ -61,13 +61,13 @@ class Notifications(Generic[Command, Result]):
     def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
         """Call back when an important part of the status has changed."""
         self.is_active = True
-        self._causes = None
+        self._dropped = None
         return self._status.add(callback)
 
     def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
         """Call back with each event."""
         self.is_active = True
-        self._causes = None
+        self._dropped = None
         if not self._events and self._changes is not None:
             self._changes = Changes(self._changes.driver)
         return self._events.add(callback)
@@ -77,48 +77,18 @@ class Notifications(Generic[Command, Result]):
         return self._messages.add(callback)
 
     def notify(self, driver: Driver) -> None:
-        """Call the observers.
-
-        Most steps only replicate entries, so this first compares what else can have changed.
-        """
-        raft, dropped = driver.raft, driver.dropped
-        corruption = driver.corruption
-        if self._applied_index != raft.applied_index or self._repairs != corruption.repairs:
-            self._applied_index, self._repairs = raft.applied_index, corruption.repairs
+        """Call the observers."""
+        if self._applied_index != driver.raft.applied_index:
+            self._applied_index = driver.raft.applied_index
             self._state.call()
-        # These change in place, or depend on more.
-        look_always = bool(
-            raft.amnesia.recovering_members
-            or dropped.incompatible
-            or driver.peer_headers.other_clusters
-            or not raft.commit_index
-        )
-        causes = (
-            look_always,
-            raft.role,
-            raft.leader,
-            raft.term,
-            raft.configuration,
-            raft.configuration_index,
-            driver.audit.index,
-            raft.connected,
-            raft.headers,
-            raft.snapshot,
-            raft.amnesia.recovering,
-            raft.versions.can_apply,
-            self._machine.problem,
-            driver.problem,
-            dropped.count,
-            raft.lagging.voters,
-            corruption.corrupt_members,
-            raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout),
-            raft.storage_hangs(),
-        )
-        if look_always or causes != self._causes:
-            self._causes = causes
+        if not driver.is_routine or driver.dropped.count != self._dropped:
             self._notify_changes(driver)
 
     def _notify_changes(self, driver: Driver) -> None:
+        self._dropped = driver.dropped.count
+        if self._repairs != driver.corruption.repairs:
+            self._repairs = driver.corruption.repairs
+            self._state.call()
         if self._events and self._changes is not None:
             for event in self._changes.look():
                 self._events.call(event)

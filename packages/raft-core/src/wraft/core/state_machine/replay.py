@@ -68,11 +68,10 @@ class ReplayCheck:
     def select(self, entries: Sequence[Entry]) -> dict[Index, tuple[Index, Record]]:
         """Return the records to check, with their own indexes, by the entry that each describes."""
         found: list[tuple[Index, Record]] = []
-        length = len(RECORD_PREFIX)
         for entry in entries:
-            if entry.data[:length] == RECORD_PREFIX and self.is_enabled:  # The hot path: no call.
+            if entry.data.startswith(RECORD_PREFIX) and self.is_enabled:
                 try:
-                    found.append((entry.index, _decode_record(entry.data[length:])))
+                    found.append((entry.index, _decode_record(entry.data[len(RECORD_PREFIX) :])))
                 except msgspec.DecodeError:
                     continue  # A later version has written it.
         if not found:

@@ -150,11 +150,10 @@ class Sessions(Struct):
         if session is None:
             expired = batch.proposed_at < self.horizon
             return dict.fromkeys(batch.sequences, _EXPIRED) if expired else {}
-        outcomes = session.outcomes
-        first_pending = session.first_pending
+        outcomes, first, first_pending = session.outcomes, batch.first, session.first_pending
         expired = batch.proposed_at < session.horizon
-        sequences = batch.sequences
-        if batch.first >= first_pending and not expired and outcomes.keys().isdisjoint(sequences):
+        sequences = range(first, first + len(batch.commands))
+        if first >= first_pending and not expired and outcomes.keys().isdisjoint(sequences):
             return {}  # The usual case.
         found = {}
         for sequence in sequences:
@@ -174,33 +173,22 @@ class Sessions(Struct):
             self.clients[batch.client] = session
             if len(self.clients) > self.max_clients:
                 self._expire_oldest(batch.client)
-        if batch.first_pending > session.first_pending:
-            self._remove_answered(session, batch.first_pending)
-        stored = session.outcomes
-        count = size = 0
+        stored, size, count = session.outcomes, self.result_bytes, self.command_count
+        if (first_pending := batch.first_pending) > session.first_pending:
+            session.first_pending = first_pending
+            # They are nearly in order. One behind a higher number is removed a little later.
+            for sequence in [*stored]:
+                if sequence >= first_pending:
+                    break
+                size -= len(stored.pop(sequence).data)
         for sequence, outcome in outcomes:
             stored[sequence] = outcome
             size += len(outcome.data)
             count += 1
-        self.command_count += count
-        session.last_command = self.command_count
-        self.result_bytes += size
-        if self.result_bytes > MAX_STORED_BYTES:
+        self.command_count = session.last_command = count
+        self.result_bytes = size
+        if size > MAX_STORED_BYTES:
             self._drop_results(session)
-
-    def _remove_answered(self, session: ClientSession, first_pending: int) -> None:
-        """Remove the outcomes below ``first_pending``.
-
-        They are nearly in order. One behind a higher number is removed a little later.
-        """
-        session.first_pending = first_pending
-        outcomes = session.outcomes
-        size = 0
-        for sequence in tuple(outcomes):
-            if sequence >= first_pending:
-                break
-            size += len(outcomes.pop(sequence).data)
-        self.result_bytes -= size
 
     def _drop_results(self, newest: ClientSession) -> None:
         """Drop the oldest results, but remember that their commands were applied.

@@ -1,7 +1,7 @@
 """The replicated state machine: a user's State behind bytes, with each command applied once."""
 
 import logging
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sized
 from functools import partial
 from typing import Any, Final, Generic, cast
 
@@ -119,8 +119,12 @@ class Program:
         self._timer_only = {method.call_type for method in methods if method.timer_only}
         self.rollback: Rollback | None = None
         """Only for a State that takes a context: others shall not pay for it."""
+        self.apply_alone: Callable[[Any], Any] | None = None
+        """The State's own ``apply``, if it takes no context."""
         if takes_context(state):
             self.rollback = Rollback(self.serializer, self.serializer.save())
+        else:
+            self.apply_alone = cast("ApplyState[Any, Any]", state).apply
 
     def load(self, data: bytes) -> None:
         """Replace the state with one that this version or another one has saved."""
@@ -263,16 +267,17 @@ class StateMachine(Generic[Command, Result]):
         :raises StateFailed: there was no more memory or stack, which may be so only on this
             member, or ``apply`` raised what is no ``Exception``, as ``sys.exit`` does
         """
-        batch = decode_session_commands(data)
+        batch, timeline = decode_session_commands(data), self.timeline
         if not batch.commands and data.startswith(RECORD_PREFIX):
             return "", 0, []  # It changes nothing, or it would call for another record.
-        timeline = self.timeline
-        timeline.now = max(timeline.now, time)
-        known = self.sessions.find_outcomes(batch)
-        if not batch.commands and timeline.timers:  # The leader has appended it for the timers.
+        if time > timeline.now:  # noqa: PLR1730 - most entries have no time
+            timeline.now = time
+        if not batch.commands:  # The leader has appended it for the timers.
             self._report(self._run_timers(skipped=skipped))
+            return batch.client, batch.first, []
+        known = self.sessions.find_outcomes(batch)
         apply_all = _skip_all if skipped else self._apply_all
-        if not known and batch.commands:  # The usual case.
+        if not known:  # The usual case.
             all_new = apply_all(batch.commands, batch)
             self.sessions.record(batch, enumerate(all_new, batch.first))
             return batch.client, batch.first, all_new
@@ -427,7 +432,7 @@ class StateMachine(Generic[Command, Result]):
         self._use(snapshot.release, program)
         self.update_state()
 
-    def decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
+    def decode_commands(self, encoded: Collection[bytes]) -> list[Command]:
         """Return encoded commands. Raises what ``decode_command`` raises."""
         try:
             return self.own.commands.decode_all(encoded)
@@ -450,25 +455,13 @@ class StateMachine(Generic[Command, Result]):
 
     def _apply_all(self, encoded: Collection[bytes], batch: SessionCommands) -> list[Outcome]:
         program, commands = self.program, self.commands_to_apply(encoded)
-        on_applied = self.on_applied
         outcomes: list[Outcome] = []
         applied: list[tuple[Command, Result]] = []
-        apply: Callable[[Command], Result]
-        if program.rollback is None:
-            apply = cast("ApplyState[Command, Result]", program.state).apply
-        else:
-            all_data, count = tuple(encoded), self.sessions.command_count
-            sender = batch.sender or f"client:{batch.client}"
-
-            def apply(command: Command) -> Result:
-                place = len(outcomes)
-                return self._apply_or_roll_back(command, all_data[place], sender, count + place)
-
+        apply = program.apply_alone or self._with_context(encoded, batch, outcomes)
         if program.sized is not None and self.is_full():
             apply = partial(self._apply_at_quota, apply, program.sized)
-        timers = self.timeline.timers
         for command in commands:
-            if timers:
+            if self.timeline.timers:
                 applied += self._run_timers()
             if command is _UNREADABLE:
                 outcomes.append(_REFUSED_AS_UNREADABLE)
@@ -484,7 +477,7 @@ class StateMachine(Generic[Command, Result]):
             except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
                 outcomes.append(self._failure(error))
                 continue
-            if on_applied is not None:
+            if self.on_applied is not None:
                 applied.append((command, result))
             if len(data) > MAX_RESULT_BYTES:
                 limit = MAX_RESULT_BYTES
@@ -495,6 +488,19 @@ class StateMachine(Generic[Command, Result]):
         if applied:  # Not before: an entry that fails may be skipped whole.
             self._report(applied)
         return outcomes
+
+    def _with_context(
+        self, encoded: Collection[bytes], batch: SessionCommands, outcomes: Sized
+    ) -> Callable[[Command], Result]:
+        """Return what applies the next of these commands: the first one without an outcome."""
+        all_data, count = tuple(encoded), self.sessions.command_count
+        sender = batch.sender or f"client:{batch.client}"
+
+        def apply(command: Command) -> Result:
+            place = len(outcomes)
+            return self._apply_or_roll_back(command, all_data[place], sender, count + place)
+
+        return apply
 
     def _report(self, applied: Iterable[tuple[Command, Result]]) -> None:
         if self.on_applied is not None and self.program is self.own:

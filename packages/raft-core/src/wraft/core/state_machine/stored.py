@@ -11,7 +11,7 @@ Data that gives the same bytes when it is encoded again has no such field. That 
 and only other data is compared with its type.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
@@ -43,9 +43,8 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
         super().__init__(kind)
         self._type = inspect.type_info(kind)
 
-    def decode_all(self, items: Iterable[bytes]) -> list[T]:
+    def decode_all(self, items: Collection[bytes]) -> list[T]:
         """:raises msgspec.DecodeError: one is no such command, or has an unknown field"""
-        items = tuple(items)
         commands = super().decode_all(items)
         if not _encode(commands).endswith(b"".join(items)):
             for data in items:

@@ -69,18 +69,15 @@ class MsgpackDecoder(Generic[T]):
         except _ERRORS as error:
             raise DecodeError(str(error)) from error
 
-    def decode_all(self, items: Iterable[bytes]) -> list[T]:
+    def decode_all(self, items: Collection[bytes]) -> list[T]:
         """Decode many values. A call of ``decode`` for each would cost as much as decoding it."""
-        decode = self._decode
-        values = []
         try:
             for data in items:
                 if len(data) > MAX_NESTING:
                     self._require_shallow(data)
-                values.append(decode(data))
+            return [*map(self._decode, items)]
         except _ERRORS as error:
             raise DecodeError(str(error)) from error
-        return values
 
     def _require_shallow(self, data: bytes | memoryview) -> None:
         if self._decode_exact is not None:

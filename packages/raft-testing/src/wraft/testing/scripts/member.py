@@ -134,7 +134,6 @@ class ScriptedMember:
 
     def _apply(self, output: Output) -> tuple[tuple[NodeId, Answer], ...]:
         """Apply the entries. Returns the answers for proposals of other members."""
-        proposers = {item.index: item for item in output.resolved}
         remote = []
         if output.install is not None:
             self.applied = msgspec.msgpack.decode(output.install.data, type=list[bytes])
@@ -143,13 +142,13 @@ class ScriptedMember:
         for entry in output.apply:
             if entry.kind == COMMAND:
                 self.applied.append(entry.data)
-            if entry.index in proposers:
-                item = proposers[entry.index]
-                answer = Answer(item.request, APPLIED, b"%d" % len(self.applied))
-                if item.origin:
-                    remote.append((item.origin, answer))
+            if entry.index in output.resolved:
+                origin, request = output.resolved[entry.index]
+                answer = Answer(request, APPLIED, b"%d" % len(self.applied))
+                if origin:
+                    remote.append((origin, answer))
                 else:
-                    self.answers[item.request] = answer
+                    self.answers[request] = answer
         for request in output.reads:
             self.reads[request] = tuple(self.applied)
         return tuple(remote)

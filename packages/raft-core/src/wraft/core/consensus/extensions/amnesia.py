@@ -134,6 +134,7 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
 
 def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
     """Store what ``peer`` said about itself."""
+    raft.is_routine = False
     if recovering:
         raft.amnesia.recovering_members.add(peer)
     else:

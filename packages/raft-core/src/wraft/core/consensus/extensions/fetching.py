@@ -23,7 +23,7 @@ from wraft.core.consensus import election, follower, snapshots
 from wraft.core.consensus.configuration import decode_configuration
 from wraft.core.consensus.extensions import keepers
 from wraft.core.consensus.extensions.keepers import Download, Poll
-from wraft.core.consensus.log import IncomingSnapshot, Log, follow
+from wraft.core.consensus.log import IncomingSnapshot, Log
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import (
@@ -146,9 +146,7 @@ def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
         is_credible(reply.term, raft.term)
         and reply.last_term <= reply.term
         and reply.commit_index <= reply.last_index
-        and follow(entries, reply.request.after, reply.after_term or 0)
-        and follower.are_readable(entries)
-        and (not entries or entries[-1].term <= reply.last_term)
+        and follower.are_valid(entries, reply.request.after, reply.after_term or 0, reply.last_term)
         and (chunk is None or chunk.last_term <= reply.last_term)
         and (chunk is None or chunk.last_index <= reply.commit_index)
     )

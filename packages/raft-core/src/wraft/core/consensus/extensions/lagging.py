@@ -26,6 +26,7 @@ class Lagging(Struct):
 def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
     """The leader names the voters that lag."""
     raft.lagging.voters = message.lagging
+    raft.is_routine = False
 
 
 def on_term_start(raft: RaftState) -> None:
