@@ -79,8 +79,8 @@ class Config(Struct, frozen=True, kw_only=True):
     if several windows share a machine. It should be less than ``heartbeat_interval``, because a
     heartbeat contains the entries anyway.
 
-    Safety and availability are unaffected. If the fastest members are late, the leader sends to all
-    members immediately until they are fast again."""
+    Safety and availability are unaffected. If the fastest members become slow, a commit is
+    delayed by at most this much, and the leader soon chooses others."""
 
     commit_save_delay: float = 1.0
     """How long a new commit index waits for a write that can contain it, before the member writes

@@ -49,8 +49,15 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
         _maintain(raft, leadership, heartbeat=heartbeat)
         if raft.role is not LEADER:
             return
-    replication.replicate(raft, leadership, heartbeat=heartbeat)
-    if raft.keepers.connected:
+    if (
+        leadership.may_send
+        or not raft.is_routine
+        or raft.now >= leadership.notice_deadline
+        or raft.now >= leadership.batch_deadline
+    ):
+        leadership.may_send = False
+        replication.replicate(raft, leadership, heartbeat=heartbeat)
+    if raft.keepers.connected and not raft.is_routine:
         for keeper, upload in keepers.uploads(raft, leadership):
             snapshots.send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
     if leadership.waiting_reads:
@@ -151,6 +158,7 @@ def on_proposals(
             leadership.uncommitted_bytes += size
             leadership.pending[log.last_index] = proposer
             leadership.proposed.add(proposer)
+            leadership.may_send = True
     if refused:
         raft.answer(origin, refused)
 

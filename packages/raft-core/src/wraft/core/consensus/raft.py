@@ -6,7 +6,6 @@ over ``RaftState``, in the other modules of ``consensus``.
 """
 
 from collections.abc import Callable, Sequence
-from math import inf
 from random import Random
 from typing import Any, Final, get_args
 
@@ -312,6 +311,8 @@ def _on_persisted(raft: Raft, item: Persisted) -> None:
         if wrote_hard_state:
             raft.reset_election_timer()  # The vote leaves only now: give the election its time.
     if raft.leadership is not None:
+        if raft.leadership.thrifty is not None:
+            raft.leadership.thrifty.own_time.on_acknowledged(pending.durable_index, raft.now)
         if raft.awaits_write():
             replication.advance_commit(raft, raft.leadership)
     elif raft.candidacy is not None and 0 < raft.candidacy.vote_write <= item.write_id:
@@ -400,9 +401,11 @@ def take_output(raft: RaftState) -> Output:  # noqa: C901 - the hot path: no mor
         _take_changes(raft, out)
     leadership = raft.leadership
     if leadership is not None:
-        rest = inf if leadership.thrifty is None else leadership.thrifty.rest_deadline
         out.deadline = min(
-            leadership.heartbeat_deadline, leadership.notice_deadline, rest, out.deadline
+            leadership.heartbeat_deadline,
+            leadership.notice_deadline,
+            leadership.batch_deadline,
+            out.deadline,
         )
     elif raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
         out.deadline = min(raft.election_deadline, out.deadline)

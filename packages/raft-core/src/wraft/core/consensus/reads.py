@@ -15,6 +15,7 @@ Requests and replies may get lost. The client repeats the read.
 There are no read leases (thesis, 6.4.1), so a read is correct whatever the clocks do.
 """
 
+from math import inf
 from operator import attrgetter
 from typing import Final
 
@@ -41,12 +42,16 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
     if origin and origin not in leadership.progress:
         return
     if not leadership.round_starts:
-        leadership.round_starts = True
+        leadership.round_starts = leadership.may_send = True
         leadership.read_round += 1
     index = max(raft.commit_index, leadership.term_start)
     leadership.waiting_reads.append((leadership.read_round, index, origin, request))
-    if origin and leadership.thrifty is not None:
-        leadership.thrifty.on_read(leadership.progress[origin], index, raft.now)
+    if (
+        origin
+        and leadership.batch_deadline < inf
+        and leadership.progress[origin].next_index <= index
+    ):
+        leadership.batch_deadline = raft.now  # The reader needs entries that are held back.
 
 
 def confirm(raft: RaftState, leadership: Leadership) -> None:

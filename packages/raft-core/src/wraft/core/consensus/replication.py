@@ -21,7 +21,7 @@ the learner still hears the leader."""
 
 COMMIT_NOTICE_DELAY: Final = 0.005
 """How many seconds a leader waits for a message that can contain a new commit index, before it
-sends one only for that."""
+sends one only for that. A thrifty leader waits as long as it holds entries back."""
 
 _MATCH_INDEX: Final = attrgetter("match_index")
 
@@ -53,6 +53,8 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         if progress.match_index > raft.commit_index:
             leadership.max_match_index = max(leadership.max_match_index, progress.match_index)
             advance_commit(raft, leadership)
+    if progress.next_index <= raft.log.last_index:
+        leadership.may_send = True
     if message.recovering:
         amnesia.finish_recovery(raft, sender, message)
 
@@ -61,13 +63,16 @@ def advance_commit(raft: RaftState, leadership: Leadership) -> None:
     """Commit what a quorum has, if the last of it is of this term (paper, 5.4.2 and figure 8)."""
     reached = quorum_reached(raft, leadership, raft.pending_writes.durable_index, _MATCH_INDEX)
     if reached > raft.commit_index and raft.log.term_at(index := int(reached)) == raft.term:
-        # Without learners and without a change under way the members stay as they are.
-        changing = raft.commit_index < max(leadership.term_start, raft.configuration_index)
-        leadership.reconsider = (
-            leadership.reconsider or changing or bool(raft.configuration.learners)
-        )
+        # Other commits do not affect the members. Learners are considered with each heartbeat.
+        committed = raft.commit_index
+        if (
+            committed < leadership.term_start
+            or committed < raft.configuration_index
+            or leadership.change
+        ):
+            leadership.reconsider = True
         raft.commit_index = index
-        leadership.notice_deadline = raft.now + COMMIT_NOTICE_DELAY
+        leadership.notice_deadline = raft.now + (raft.config.thrifty_delay or COMMIT_NOTICE_DELAY)
 
 
 # --- links --------------------------------------------------------------------------------------
@@ -100,37 +105,42 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
 
     Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.
     """
-    last = raft.log.last_index
-    window = raft.config.max_inflight_messages
-    behind: dict[Index, list[NodeId]] = {}
-    empty: dict[Index, list[NodeId]] = {}
-    held_back: dict[Index, list[NodeId]] = {}
     notice = raft.now >= leadership.notice_deadline
     if notice:
         leadership.notice_deadline = inf
-    fast = leadership.thrifty
-    # Peers that must get a message because a read round starts.
+    # Peers that must get a message even if they lack nothing.
     asked: Collection[NodeId] = raft.configuration.all_voters if leadership.round_starts else ()
-    if fast is not None:
-        asked = thrifty.start_sending(raft, leadership, fast, to_all=heartbeat or notice)
     if heartbeat:
         asked = _receivers_of_heartbeat(raft, leadership)
-    base = raft.log.base_index
+    if (fast := leadership.thrifty) is not None:
+        lacking = thrifty.start_sending(raft, leadership, fast, to_all=heartbeat or notice)
+        if lacking is not None:  # Nothing is held back in this step.
+            asked, fast = lacking.union(asked), None
+    log = raft.log
+    behind: dict[Index, list[NodeId]] = {}
+    empty: dict[Index, list[NodeId]] = {}
     for peer, progress in leadership.progress.items():
-        if progress.next_index <= base or progress.state is SNAPSHOT:
+        next_index = progress.next_index
+        if (
+            fast
+            and peer in fast.others
+            and next_index > fast.sent_to_all
+            and progress.state is REPLICATE
+        ):
+            continue
+        if next_index <= log.base_index or progress.state is SNAPSHOT:
             snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)
-        elif progress.next_index <= last and progress.may_send(window):
-            waits = fast is not None and fast.holds_back_from(peer, progress)
-            (held_back if waits else behind).setdefault(progress.next_index, []).append(peer)
+        elif next_index <= log.last_index and progress.may_send(raft.config.max_inflight_messages):
+            behind.setdefault(next_index, []).append(peer)
         elif peer in asked or (notice and _needs_notice(raft, progress)):
-            empty.setdefault(progress.next_index, []).append(peer)
-    if behind:
+            empty.setdefault(next_index, []).append(peer)
+    while behind:
         _send_missing(raft, leadership, behind)
-        _cancel_needless_notice(raft, leadership)
-    if fast is not None and not thrifty.finish_sending(raft, leadership, fast, held_back):
-        _send_missing(raft, leadership, held_back)
-    for next_index, peers in empty.items():
-        _send_empty(raft, leadership, peers, next_index)
+    if empty:
+        for next_index, peers in empty.items():
+            _send_empty(raft, leadership, peers, next_index)
+    if fast and not thrifty.hold_back(raft, leadership, fast):
+        replicate(raft, leadership, heartbeat=False)
 
 
 def _receivers_of_heartbeat(raft: RaftState, leadership: Leadership) -> Collection[NodeId]:
@@ -153,39 +163,24 @@ def _needs_notice(raft: RaftState, progress: PeerProgress) -> bool:
     )
 
 
-def _cancel_needless_notice(raft: RaftState, leadership: Leadership) -> None:
-    if leadership.notice_deadline < inf:
-        for progress in leadership.progress.values():  # any() with a generator takes twice as long.
-            if _needs_notice(raft, progress):
-                return
-        leadership.notice_deadline = inf
-
-
 def _send_missing(
     raft: RaftState, leadership: Leadership, behind: dict[Index, list[NodeId]]
 ) -> None:
-    """Send as many messages with entries as the windows of the peers allow."""
+    """Send one message to a group of peers. Those that can take more return to ``behind``."""
     config = raft.config
-    last = raft.log.last_index
-    while behind:
-        next_index, peers = behind.popitem()
-        entries = _batch(raft, next_index)
-        _send_entries(raft, leadership, peers, next_index, entries)
-        upto = entries[-1].index
-        for peer in peers:
-            progress = leadership.progress[peer]
-            progress.on_sent(upto)
-            if leadership.thrifty is not None:
-                leadership.thrifty.response_times[peer].on_sent(upto, raft.now)
-            if progress.next_index <= last and progress.may_send(config.max_inflight_messages):
-                behind.setdefault(progress.next_index, []).append(peer)
-
-
-def _batch(raft: RaftState, start: Index) -> Sequence[Entry]:
-    """Return the entries from ``start`` on that fit into one message, at least one."""
-    stop = min(raft.log.last_index, start + raft.config.max_append_entries - 1) + 1
-    entries = raft.log.slice(start, stop)
-    return entries[: fitting(entries, raft.config.max_append_bytes)]
+    next_index, peers = behind.popitem()
+    entries = raft.log.slice(next_index, next_index + config.max_append_entries)
+    if len(entries) > 1:
+        del entries[fitting(entries, config.max_append_bytes) :]
+    _send_entries(raft, leadership, peers, next_index, entries)
+    upto = entries[-1].index
+    for peer in peers:
+        progress = leadership.progress[peer]
+        progress.on_sent(upto)
+        if leadership.thrifty is not None:
+            leadership.thrifty.response_times[peer].on_sent(upto, raft.now)
+        if upto < raft.log.last_index and progress.may_send(config.max_inflight_messages):
+            behind.setdefault(progress.next_index, []).append(peer)
 
 
 def _send_empty(
@@ -224,4 +219,5 @@ def _send_entries(
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))
     for peer in peers:
-        leadership.progress[peer].sent_commit = max(leadership.progress[peer].sent_commit, known)
+        progress = leadership.progress[peer]
+        progress.sent_commit = max(progress.sent_commit, known)

@@ -482,6 +482,10 @@ class Leadership(Struct, kw_only=True):
     """The next heartbeat after this time also goes to the learners."""
     notice_deadline: float = inf
     """When followers must be notified of a new commit index."""
+    batch_deadline: float = inf
+    """When peers must be sent what was held back from them (``extensions.thrifty``)."""
+    may_send: bool = False
+    """Whether this step has given the leader something to send. Set it in routine steps."""
 
     # Reads (``reads``).
     read_round: int = 0

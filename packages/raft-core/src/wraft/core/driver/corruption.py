@@ -34,6 +34,7 @@ from wraft.core.consensus.effects import Input, Proposed, SnapshotTaken
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.apply import apply_again
 from wraft.core.driver.state_copies import StateCopies
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.state_machine.digest import Digest, is_compared
 from wraft.core.state_machine.replay import encode_record
@@ -142,7 +143,7 @@ class _Round(Struct):
     replies: dict[NodeId, DigestReply] = {}
 
 
-class CorruptionCheck:
+class CorruptionCheck(Timed):
     """One member's part in the rounds, and its repair.
 
     :param transmit: sends a message at once
@@ -161,8 +162,6 @@ class CorruptionCheck:
         clock: Callable[[], float],
         on_corrupt: Callable[[str], None],
     ) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self.stop_at: Index = 0
         """Call ``answer`` when the state has applied exactly this entry; 0: there is no need to."""
         self.refusal: str | None = None
@@ -249,7 +248,7 @@ class CorruptionCheck:
                 return
             self._has_changed = True
             if self._round is None:
-                self.deadline = min(self.deadline, now + self._interval)
+                self.wake_by(now + self._interval)
 
     def due(self, now: float) -> None:
         """End a round that some members have not answered, or begin the next one."""
@@ -262,7 +261,7 @@ class CorruptionCheck:
             self._end_round(self._round)
         else:
             stored = 0 if raft.snapshot is None else len(raft.snapshot.data)
-            self.deadline = self._hashed_at + max(self._pause, stored / _BYTES_PER_SECOND)
+            self.wake_at(self._hashed_at + max(self._pause, stored / _BYTES_PER_SECOND))
             if now >= self.deadline:
                 # No member has applied more than this, and later entries follow the request.
                 self._begin_round(now, raft.log.last_index)
@@ -281,7 +280,7 @@ class CorruptionCheck:
         asked = (raft.configuration.replicas & raft.connected) | {raft.node_id}
         self._rounds += 1
         request = DigestRequest(raft.term, self._rounds, index)
-        self.deadline = now + 2 * self._interval + self._pause / 10
+        self.wake_at(now + 2 * self._interval + self._pause / 10)
         self._round = _Round(request, asked)
         for member in sorted(asked - {raft.node_id}):
             self._transmit(member, request)
@@ -325,9 +324,9 @@ class CorruptionCheck:
         wait = self._interval * 2 ** min(self._repetitions, _MAX_DOUBLINGS)
         self._repetitions = 0 if is_settled else self._repetitions + 1
         if self._has_changed:
-            self.deadline = self._clock() + self._interval
+            self.wake_at(self._clock() + self._interval)
         else:
-            self.deadline = inf if is_settled else self._clock() + wait
+            self.wake_at(inf if is_settled else self._clock() + wait)
 
     def _record(self, index: Index) -> None:
         digest, machine = self._latest, self._machine

@@ -18,6 +18,7 @@ from typing import Final, TypeAlias
 
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
@@ -32,7 +33,7 @@ _TOLERANCE: Final = 1.0
 """How many seconds of datagrams a peer may send at once: they may have waited in the network."""
 
 
-class DatagramRouter:
+class DatagramRouter(Timed):
     """The datagrams of one member. The caller passes the time; there is no clock here.
 
     :param transmit: sends a message at once
@@ -44,8 +45,6 @@ class DatagramRouter:
         dropped: DroppedMessages,
         transmit: Callable[[NodeId, Datagrams], None],
     ) -> None:
-        self.deadline = inf
-        """Call ``due`` at this time."""
         self.on_datagram: OnDatagram | None = None
         self._raft = raft
         self._dropped = dropped
@@ -95,7 +94,7 @@ class DatagramRouter:
 
     def _transmit_if_due(self, now: float) -> None:
         if self._waiting:
-            self.deadline = self._next_transmission
+            self.wake_at(self._next_transmission)
             self.due(now)
 
     def _transmit_all(self, now: float) -> None:

@@ -57,6 +57,7 @@ from wraft.core.driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core.driver.remote_clients import RemoteClient, RemoteClients
 from wraft.core.driver.state_copies import StateCopies
 from wraft.core.driver.state_timers import StateTimers
+from wraft.core.driver.timer_queue import TimerQueue
 from wraft.core.errors import (
     InvariantBroken,
     MalformedMessage,
@@ -136,6 +137,7 @@ class Driver:
         "_pumping",
         "_queue",
         "_reads",
+        "_state_timers",
         "_timers",
         "_unreported_write",
         "audit",
@@ -190,7 +192,7 @@ class Driver:
         self._proposals = proposals
         self._queue = queue
         self.clients = RemoteClients()
-        self._timers = StateTimers(config, raft, machine, proposals)
+        self._state_timers = StateTimers(config, raft, machine, proposals)
         self._log_clock = LogClock(config, raft, machine, wall_clock)
         self.quota = QuotaAlarm(raft, machine)
         self._journal = JournalWriter(config, restored, storage)
@@ -217,6 +219,19 @@ class Driver:
             put=self._enqueue,
             clock=clock,
             on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
+        )
+        self._timers = TimerQueue(
+            {
+                proposals: proposals.due,
+                self.operations: self.operations.due,
+                self._reads: self._reads.due,
+                self.datagrams: self.datagrams.due,
+                self._state_timers: self._state_timers.due,
+                self._log_clock: self._log_clock.due,
+                self.state_copies: self.state_copies.due,
+                self.corruption: self.corruption.due,
+                queue: lambda now: queue.retry(now, raft),
+            }
         )
         self._pumped = pumped
         self._now = 0.0
@@ -633,7 +648,10 @@ class Driver:
             raise
         finally:
             self._pumping = False
-        self.deadline = self._next_deadline()
+        if self.problem is not None:  # Nobody handles the deadlines of what still waits.
+            self.deadline = inf
+        elif self._timers.deadline < self.deadline:
+            self.deadline = self._timers.deadline
         self._pumped()
         if not self.is_routine:
             self.is_routine = not self._needs_attention()
@@ -649,37 +667,11 @@ class Driver:
             or self.peer_headers.other_clusters
         )
 
-    def _next_deadline(self) -> float:
-        if self.problem is not None:  # Nobody handles the deadlines of what still waits.
-            return inf
-        return min(
-            self.deadline,
-            self._proposals.deadline,
-            self.operations.deadline,
-            self._reads.deadline,
-            self.datagrams.deadline,
-            self._queue.deadline,
-            self._timers.deadline,
-            self._log_clock.deadline,
-            self.state_copies.deadline,
-            self.corruption.deadline,
-        )
-
     def _make_steps(self, *, tick: bool) -> None:
-        raft = self.raft
         now = self._now = self.clock()
-        if now >= self.deadline:
+        if now >= self._timers.deadline:
             self.is_routine = False
-            self._inbox.extend(self._proposals.due(now))
-            self._inbox.extend(self.operations.due(now))
-            self._reads.due(now)
-            self.datagrams.due(now)
-            self._timers.due(now)
-            self._inbox.extend(self._log_clock.due(now))
-            self.state_copies.due(now)
-            self.corruption.due(now)
-            if now >= self._queue.deadline:
-                self._inbox.extend(self._queue.retry(now, raft))
+            self._timers.run(now, self._enqueue)
         proposals, steps = self._proposals, 0
         while self.problem is None:  # A callback may halt the member.
             inputs = self._inbox
@@ -687,14 +679,13 @@ class Driver:
                 inputs.append(self._reads.take(now))
             if proposals.waiting and proposals.is_ready():
                 inputs.append(proposals.take(now, self._machine.sessions.command_count))
-            if steps or not tick:
-                if not inputs:
-                    break
-                if steps:
-                    now = self._now = self.clock()
+            if not inputs and (steps or not tick):
+                return
+            if steps:
+                now = self._now = self.clock()
                 if steps == _MAX_STEPS:
                     self.deadline = now
-                    break
+                    return
             steps += 1
             self._inbox = []
             if self._unreported_write:
@@ -809,7 +800,7 @@ class Driver:
         return out.apply[count:]
 
     def _update_timers(self) -> None:
-        self._timers.on_applied(self._now)
+        self._state_timers.on_applied(self._now)
         if self._machine.takes_context:
             self._log_clock.on_applied(self._now)
 

@@ -36,6 +36,7 @@ from wraft.core.config import MAX_PENDING, Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import max_batch_bytes, require_proposable
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import (
     ClusterVersionTooLow,
     OutcomeUnknown,
@@ -104,7 +105,7 @@ class QueuedCommand:
         return self.record.proposed_at is not None
 
 
-class DurableQueue:
+class DurableQueue(Timed):
     """The queue of one incarnation of a member.
 
     :param storage: has the commands of earlier incarnations
@@ -127,8 +128,6 @@ class DurableQueue:
         """Those of the stored commands, and the one of this incarnation."""
         self.commands: dict[int, QueuedCommand] = {}
         """All commands in order, by their keys in the storage."""
-        self.deadline = inf
-        """Call ``retry`` no later than this."""
         self._storage = storage
         self._machine = machine
         self._config = config
@@ -199,7 +198,7 @@ class DurableQueue:
         if self._machine.awaits_release() or self._machine.problem is not None:
             return []  # They wait until this member's code is in force, and can apply the log.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
-            self.deadline = now + self._config.retry_interval
+            self.wake_at(now + self._config.retry_interval)
             if batch[0].record.proposed_at is None and not self._store_time(batch):
                 break
             commands = _session_commands(batch, self._sender)
@@ -223,7 +222,7 @@ class DurableQueue:
             return self.take(now, raft)
         if raft.leader is None:
             return []
-        self.deadline = now + self._config.retry_interval
+        self.wake_at(now + self._config.retry_interval)
         return [self._proposed]
 
     def _next_batch(self) -> list[QueuedCommand]:

@@ -17,6 +17,7 @@ from typing import Any, Final
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.raft import Raft
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.state_machine.sessions import NO_COMMANDS
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.state_machine.timeline import TIMER_INTERVAL
@@ -33,7 +34,7 @@ _FOR_TIMERS: Final = Proposed(0, NO_COMMANDS)
 """Always the same request, so the leader ignores it while the last one is not applied."""
 
 
-class LogClock:
+class LogClock(Timed):
     """One member's idea of the time of the log. Each ``now`` is that of the monotonic clock.
 
     :param wall_clock: returns seconds since 1970
@@ -46,8 +47,6 @@ class LogClock:
         machine: StateMachine[Any, Any],
         wall_clock: Callable[[], float],
     ) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self._config = config
         self._raft = raft
         self._machine = machine
@@ -68,7 +67,7 @@ class LogClock:
             self._latest, self._latest_at = timeline.now, now
         self.deadline = inf
         if timeline.timers and self._raft.role is LEADER:
-            self.deadline = max(now + self._wait(now), self._proposed_at + TIMER_INTERVAL)
+            self.wake_at(max(now + self._wait(now), self._proposed_at + TIMER_INTERVAL))
 
     def due(self, now: float) -> list[Proposed]:
         """Return the proposal that lets timers run, if one of them is due."""
@@ -78,10 +77,10 @@ class LogClock:
         if self._raft.role is not LEADER or self._machine.problem is not None:
             return []  # A new leader applies its first entry.
         if wait := self._wait(now):
-            self.deadline = now + wait
+            self.wake_at(now + wait)
             return []
         self._proposed_at = now
-        self.deadline = now + self._config.retry_interval  # The leader may refuse it.
+        self.wake_at(now + self._config.retry_interval)  # The leader may refuse it.
         return [_FOR_TIMERS]
 
     def _wait(self, now: float) -> float:

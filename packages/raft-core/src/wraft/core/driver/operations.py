@@ -11,6 +11,7 @@ from math import inf
 from typing import Final, TypeAlias
 
 from wraft.core.consensus.effects import OperationRequested
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import (
     NoLeader,
     OperationRefused,
@@ -70,7 +71,7 @@ class _Pending:
         self.leader_before: NodeId | None = None
 
 
-class Operations:
+class Operations(Timed):
     """The pending operations of one incarnation of a member.
 
     :param client: unique among all incarnations of all members; the names of operations start with
@@ -79,8 +80,6 @@ class Operations:
     """
 
     def __init__(self, client: str, *, retry_interval: float) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self._client = client
         self._retry_interval = retry_interval
         self._pending: dict[str, _Pending] = {}
@@ -216,7 +215,7 @@ class Operations:
 
     def _set_deadline(self) -> None:
         times = (min(item.expires, item.retry_at) for item in self._pending.values())
-        self.deadline = min(times, default=inf)
+        self.wake_at(min(times, default=inf))
 
 
 def _stale_error(item: _Pending, reason: str) -> RaftError:

@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from wraft.core.config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES, Config
 from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import (
     ClusterVersionTooLow,
     NoLeader,
@@ -124,7 +125,7 @@ class _Pending(Struct, frozen=True, eq=False):
     done: Done
 
 
-class Proposals:
+class Proposals(Timed):
     """The pending proposals of one client. Each incarnation of a member is a client.
 
     :param client: unique among all clients that ever existed
@@ -151,8 +152,6 @@ class Proposals:
     ) -> None:
         self.client = client
         self._sender = sender
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self.leader: NodeId | None = None
         """The last known leader, for error messages."""
         self.waiting: list[bytes] = []
@@ -222,8 +221,8 @@ class Proposals:
         self.waiting.append(command)
         if state_version > in_use:
             self._alone[request] = 1, state_version, ""
-        if expires < self.deadline:  # noqa: PLR1730 - for each command, a call of min is too slow
-            self.deadline = expires
+        if expires < self.deadline:  # Saves a call for nearly all commands.
+            self.wake_at(expires)
         return request
 
     def add_many(
@@ -280,7 +279,7 @@ class Proposals:
         self._next += count
         self.waiting += commands
         self._alone[requests.start] = count, state_version if state_version > in_use else 0, sender
-        self.deadline = min(self.deadline, expires)
+        self.wake_by(expires)
         return requests
 
     def is_ready(self) -> bool:
@@ -313,7 +312,8 @@ class Proposals:
         if not self.pending.keys().isdisjoint(requests):  # Clients may have cancelled all of it.
             retry_at = now + self._retry_interval
             self._batches[first] = ProposalBatch(requests, data, retry_at, version)
-            self.deadline = min(self.deadline, retry_at)
+            if retry_at < self.deadline:
+                self.wake_at(retry_at)
         return Proposed(first, data, version)
 
     def retry_all(self, now: float) -> list[Proposed]:
@@ -330,9 +330,11 @@ class Proposals:
         retried = [
             batch.retry(retry_at) for batch in self._batches.values() if batch.retry_at <= now
         ]
-        self.deadline = min(
-            min((item.expires for item in self.pending.values()), default=inf),
-            min((batch.retry_at for batch in self._batches.values()), default=inf),
+        self.wake_at(
+            min(
+                min((item.expires for item in self.pending.values()), default=inf),
+                min((batch.retry_at for batch in self._batches.values()), default=inf),
+            )
         )
         return retried
 

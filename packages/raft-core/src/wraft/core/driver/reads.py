@@ -10,6 +10,7 @@ from math import inf
 from typing import Final, TypeAlias
 
 from wraft.core.consensus.effects import ReadRequested
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import NoLeader, Overloaded, RaftError
 from wraft.core.types import NodeId, RequestId
 
@@ -43,7 +44,7 @@ class _Request:
         self.retry_at = retry_at
 
 
-class PendingReads:
+class PendingReads(Timed):
     """The pending reads of one incarnation of a member.
 
     :param first: the number of the first request. It must be random: an answer for an earlier
@@ -53,8 +54,6 @@ class PendingReads:
     """
 
     def __init__(self, *, first: RequestId, retry_interval: float, limit: int) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self.is_ready = False
         """Whether to call ``take`` for the next step."""
         self.leader: NodeId | None = None
@@ -80,7 +79,7 @@ class PendingReads:
         read = PendingRead(done, now + timeout)
         self._pending[read] = None
         self._waiting.append(read)
-        self.deadline = min(self.deadline, read.expires)
+        self.wake_by(read.expires)
         self._update_ready()
         return read
 
@@ -92,7 +91,7 @@ class PendingReads:
         self._requests[request] = _Request(self._waiting, retry_at)
         self._waiting = []
         self.is_ready = False
-        self.deadline = min(self.deadline, retry_at)
+        self.wake_by(retry_at)
         return ReadRequested(request)
 
     def on_ready(self, requests: Sequence[RequestId]) -> None:
@@ -130,9 +129,11 @@ class PendingReads:
         self._waiting = [read for read in self._waiting if read in self._pending]
         self.is_ready = self.is_ready and bool(self._waiting)
         self._update_ready()
-        self.deadline = min(
-            min((read.expires for read in self._pending), default=inf),
-            min((request.retry_at for request in self._requests.values()), default=inf),
+        self.wake_at(
+            min(
+                min((read.expires for read in self._pending), default=inf),
+                min((request.retry_at for request in self._requests.values()), default=inf),
+            )
         )
 
     def forget(self, read: PendingRead) -> None:

@@ -17,6 +17,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core.consensus.state import RaftState
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import StateChunk, StateRequest
@@ -37,7 +38,7 @@ class _Fetch(Struct):
     data: bytearray = bytearray()
 
 
-class StateCopies:
+class StateCopies(Timed):
     """The copies that one member sends and receives.
 
     :param transmit: sends a message at once
@@ -50,8 +51,6 @@ class StateCopies:
         transmit: Callable[[NodeId, StateRequest | StateChunk], None],
         clock: Callable[[], float],
     ) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self._raft = raft
         self._machine = machine
         self._transmit = transmit
@@ -98,7 +97,7 @@ class StateCopies:
                 fetch.done(None)
             elif now >= fetch.retry_at:
                 self._ask(fetch, is_new=False)
-        self.deadline = min((fetch.retry_at for fetch in self._fetches.values()), default=inf)
+        self.wake_at(min((fetch.retry_at for fetch in self._fetches.values()), default=inf))
 
     def on_message(self, peer: NodeId, message: StateRequest | StateChunk) -> None:
         """Take a message. Call it between steps, when the state has all applied entries."""
@@ -123,7 +122,7 @@ class StateCopies:
         if is_new:
             fetch.expires = now + fetch.timeout
         fetch.retry_at = min(now + self._raft.config.retry_interval, fetch.expires)
-        self.deadline = min(self.deadline, fetch.retry_at)
+        self.wake_by(fetch.retry_at)
         self._transmit(fetch.peer, replace(fetch.request, offset=len(fetch.data)))
 
     def peers_changed(self, connected: AbstractSet[NodeId]) -> None:

@@ -18,6 +18,7 @@ from typing import Any, Final
 from wraft.core.config import Config
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import Proposals
+from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import Overloaded, RaftError
 from wraft.core.interfaces import ManyTimersState, TimedState
 from wraft.core.state_machine.sessions import Outcome
@@ -34,14 +35,12 @@ _MAX_PROPOSED: Final = 1024
 """How many commands can wait for their outcomes. Those of clients need room, too."""
 
 
-class StateTimers:
+class StateTimers(Timed):
     """The timers of one member's state. They run only while the member is the leader."""
 
     def __init__(
         self, config: Config, raft: Raft, machine: StateMachine[Any, Any], proposals: Proposals
     ) -> None:
-        self.deadline = inf
-        """Call ``due`` no later than this."""
         self._config = config
         self._raft = raft
         self._machine = machine
@@ -68,7 +67,7 @@ class StateTimers:
     def on_applied(self, now: float) -> None:
         """The state may have other timers."""
         if self._state is not None and self._raft.role is LEADER:
-            self.deadline = min(self.deadline, now + self._interval)
+            self.wake_by(now + self._interval)
 
     def due(self, now: float) -> None:
         """Look at the timers, and propose the commands of those that have ended."""
@@ -92,12 +91,12 @@ class StateTimers:
             self._propose_ended(self._state, now)
         except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the timers of %s failed", type(self._state).__name__)
-            self.deadline = now + longest
+            self.wake_at(now + longest)
             self._many = None  # Changes may be lost, so read all timers from now on.
             return
         if self._ends:
             left = self._heap[0][0] - self._time if self._heap else inf
-            self.deadline = now + min(max(left, _INTERVAL), longest / 2)
+            self.wake_at(now + min(max(left, _INTERVAL), longest / 2))
 
     def _update(self, state: TimedState[Any], *, is_new: bool) -> None:
         """Start new timers, and forget those that the state no longer has."""
