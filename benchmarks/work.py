@@ -1,8 +1,8 @@
 """Counts the Python calls and bytecodes of one write: `python -m benchmarks.work`.
 
 Three members run in memory on a virtual clock, so the counts are the same in every run of one
-version of Python. They cover all three members, but not the event loop or the storage and network
-in memory. As in a page, the leader is thrifty, and each member has observers. One write starts every
+version of Python. They cover all three members, but not the event loop, the storage or the network.
+As in a page, the leader is thrifty, and each member has observers. One write starts every
 millisecond, and the heartbeats and batches of that time are included.
 """
 

@@ -66,6 +66,7 @@ class Rig:
         self.unreachable: set[NodeId] = set()
         self.on_send: Callable[[], None] = lambda: None
         self.pumped = 0
+        self.on_pumped: Callable[[], None] = lambda: None
         """How often the pump has run."""
         self.state = state or KeyValue()
         self.machine: StateMachine[KeyValueCommand, str | None] = StateMachine(
@@ -139,6 +140,7 @@ class Rig:
 
     def count(self) -> None:
         self.pumped += 1
+        self.on_pumped()
 
     def deliver(self, peer: NodeId, message: AnyMessage, header: Header | None = None) -> None:
         """Deliver a message, with this member's own header if none is given."""

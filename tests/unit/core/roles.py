@@ -43,7 +43,8 @@ in_every_role = pytest.mark.parametrize("make", ROLES.values(), ids=ROLES.keys()
 
 def whole_state(raft: Raft) -> dict[str, Any]:
     """Return all that a member knows, except the time."""
-    state = {name: getattr(raft, name) for name in Raft.__slots__ if name not in ("rng", "now")}
+    ignored = ("rng", "now", "is_routine")
+    state = {name: getattr(raft, name) for name in Raft.__slots__ if name not in ignored}
     state |= vars(raft)
     state["log"] = raft.log.slice(raft.log.first_index, raft.log.last_index + 1)
     state["random"] = raft.rng.getstate()

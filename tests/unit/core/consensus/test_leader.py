@@ -12,7 +12,6 @@ from wraft.core.consensus.effects import (
     OperationRequested,
     PeersChanged,
     Proposed,
-    Resolved,
     SnapshotTaken,
 )
 from wraft.core.types import CLOSED, Role
@@ -129,7 +128,7 @@ def test_the_results_of_proposals_go_to_the_members_that_made_them() -> None:
     out = member.accept("c")
     assert (indexes(out.apply), out.resolved) == (
         [5, 6],
-        [Resolved(5, "b", 70), Resolved(6, "", 7)],
+        {5: ("b", 70), 6: ("", 7)},
     )
     answers = (("b", Answer(70, APPLIED)), ("x", Answer(9, APPLIED)), ("b", Answer(71, APPLIED)))
     out = member.step(Applied(answers))

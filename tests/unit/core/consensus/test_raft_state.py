@@ -144,6 +144,6 @@ def test_a_member_is_removed_by_a_committed_configuration_that_is_not_joint() ->
     made = history(replace(WITHOUT_A, outgoing=("a", "b", "c")))
     made.commit_configuration()
     assert made.tombstones == frozenset()
-    made.add_configurations([configured(2, 1, WITHOUT_A)])
+    made.append([configured(2, 1, WITHOUT_A)])
     made.commit_configuration()
     assert made.tombstones == {"a"}

@@ -1,6 +1,7 @@
 """The pump makes steps of the algorithm, and carries out what they return."""
 
 import logging
+from functools import wraps
 from math import inf
 
 import pytest
@@ -13,7 +14,7 @@ from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.driver import NeededPeers
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import Stopped, StorageFailed
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import COMMAND, Entry, Role
 from wraft.core.wire.messages import (
@@ -252,12 +253,12 @@ def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Otherwise it would go on with the next entry, and differ from the others."""
-    rig = Rig("abc").follow()
 
     def interrupt(_state: object, _command: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(type(rig.machine.state), "apply", interrupt)
+    monkeypatch.setattr(KeyValue, "apply", wraps(KeyValue.apply)(interrupt))
+    rig = Rig("abc").follow()
     with pytest.raises(KeyboardInterrupt):
         rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, command("c", 1, "k")),)))
     assert rig.driver.problem == "KeyboardInterrupt has interrupted it: start it again"

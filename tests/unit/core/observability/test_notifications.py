@@ -1,12 +1,12 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
 from tests.unit.core.rig import Rig, alone
-from wraft.core.consensus.extensions.amnesia import note_recovering
 from wraft.core.errors import Stopped
 from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status
 from wraft.core.state_machine.keyvalue import KeyValueCommand, Put
+from wraft.core.wire.messages import AppendReply
 from wraft.core.wire.records import Incarnation
 
 
@@ -68,7 +68,7 @@ def test_the_end_of_a_condition_is_an_event_as_well() -> None:
     events: list[Event] = []
     observers.start(rig.driver)
     observers.observe_events(events.append)
+    rig.on_pumped = lambda: observers.notify(rig.driver)
     for recovering in (True, True, False, False):
-        note_recovering(rig.raft, "b", recovering=recovering)
-        observers.notify(rig.driver)
+        rig.deliver("b", AppendReply(rig.raft.term, True, 0, recovering=recovering))
     assert events == [MemberRecovering("b"), MemberRecovered("b")]

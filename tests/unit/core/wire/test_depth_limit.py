@@ -10,6 +10,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec import Struct
 
+from wraft.core.state_machine.stored import CommandDecoder
 from wraft.core.wire.decoding import (
     MAX_NESTING,
     MsgpackDecoder,
@@ -150,7 +151,7 @@ def test_no_type_lets_deep_data_pass(kind: Any, data: bytes) -> None:
     with pytest.raises(msgspec.DecodeError, match="nested over"):
         decoder.decode(data)
     with pytest.raises(msgspec.DecodeError, match="nested over"):
-        decoder.decode_all([data])
+        CommandDecoder(kind).decode_all([data])
 
 
 def test_text_that_is_not_utf8_is_a_decode_error() -> None:

@@ -734,7 +734,7 @@ class Node(Generic[Command, Result]):
         driver = self._driver or self._started()
         if driver.deadline < self._timer.time:
             self._timer.set(driver)
-        if driver.problem is not None:
+        elif driver.problem is not None:
             self._timer.cancel()
             self._disconnect()  # The peers shall see at once that this member has stopped.
         if self._notifications.is_active:

@@ -53,9 +53,7 @@ def test_the_only_voter_sends_to_its_learners_in_batches() -> None:
 def test_a_cluster_of_two_has_nobody_to_delay() -> None:
     member = leader("ab")
     assert propose(member) == {"b": [[5]]}
-    fast = leadership_of(member.raft).thrifty
-    assert fast is not None
-    assert fast.rest_deadline == inf
+    assert leadership_of(member.raft).batch_deadline == inf
 
 
 # --- the choice of the fast quorum --------------------------------------------------------------
@@ -97,31 +95,13 @@ def test_a_member_slower_than_the_heartbeat_interval_is_never_chosen() -> None:
 # --- late replies -------------------------------------------------------------------------------
 
 
-def test_after_a_late_commit_all_get_entries_at_once_until_one_is_in_time() -> None:
+def test_a_member_that_is_late_delays_one_commit_and_is_replaced() -> None:
     member = leader()
-    propose(member)
-    member.step(after=DELAY + MOMENT)
-    for index in (6, 7):
-        assert propose(member) == {"b": [[index]], "c": [[index]]}
-        acknowledge(member, "c")
-    assert fast_quorum(member) == "ac"
-
-
-def test_a_commit_may_take_twice_its_usual_time() -> None:
-    member = leader()
-    for _ in range(60):
-        propose(member)
-        member.step(after=DELAY)
-        member.now += DELAY
-        acknowledge(member, "b", "c")
-        member.step(after=DELAY)
-    usual = 2 * DELAY
     propose(member)
     member.step(after=DELAY)
-    member.step(after=0.9 * TOLERANCE * usual - DELAY)
-    assert fast_quorum(member)
-    member.step(after=0.2 * TOLERANCE * usual)
-    assert fast_quorum(member) == ""
+    assert replicated(member.out) == {"c": [[5]]}
+    acknowledge(member, "c")
+    assert propose(member) == {"c": [[6]]}
 
 
 def test_a_silent_member_is_replaced_with_the_next_heartbeat() -> None:
@@ -143,8 +123,7 @@ def test_an_unsent_message_to_the_fast_quorum_goes_to_all() -> None:
     propose(member)
     member.step(Unreachable("b", 5))
     assert replicated(member.out) == {"c": [[5]]}
-    acknowledge(member, "c")
-    assert fast_quorum(member) == "ac"
+    assert propose(member) == {"c": [[6]]}
 
 
 def test_with_a_new_link_to_the_fast_quorum_entries_go_to_all() -> None:
@@ -166,24 +145,21 @@ def acknowledge_round(member: Member, peer: NodeId) -> Output:
     )
 
 
-def test_after_a_late_reply_the_next_round_goes_to_all() -> None:
+def test_a_member_that_does_not_answer_reads_is_replaced() -> None:
     member = leader()
-    member.step(ReadRequested(1))
-    member.step(after=DELAY + MOMENT)
-    assert acknowledge_round(member, "c").reads == [1]
-    member.step(ReadRequested(2))
-    assert replicated(member.out) == {"b": [[]], "c": [[]]}
-    acknowledge_round(member, "c")
-    assert fast_quorum(member)
+    for request in range(round(3 * HEARTBEAT / DELAY)):
+        member.step(ReadRequested(request))
+        member.step(after=DELAY)
+        assert acknowledge_round(member, "c").reads == [request]
+    assert fast_quorum(member) == "ac"
 
 
-def test_a_round_that_the_fast_quorum_got_without_all_entries_goes_to_all_later() -> None:
+def test_a_round_goes_to_all_if_the_fast_quorum_cannot_take_all_entries() -> None:
     member = leader(config=Config(thrifty_delay=0.005, max_inflight_messages=1))
     propose(member)
     member.step(Proposed(7, b"x"), ReadRequested(1))
-    assert replicated(member.out) == {"b": [[]], "c": [[5, 6]]}
-    member.step(after=DELAY)
-    assert replicated(member.out) == {"b": [[]], "c": [[]]}
+    assert replicated(member.out)["c"] == [[5, 6]]
+    assert acknowledge_round(member, "b").reads == [1]
 
 
 # --- How long members take to reply --------------------------------------------------------------

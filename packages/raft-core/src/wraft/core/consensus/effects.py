@@ -203,7 +203,7 @@ class Output(Struct):
     deadline: float
     """Call ``step`` again at this time at the latest; ``inf``: there is no need to."""
     write: Write | Checkpoint | None = None
-    sends: Sequence[Send] = ()
+    sends: Sequence[Send] = []
     install: Snapshot | None = None
     """Replace the state by this one."""
     apply: Sequence[Entry] = ()
@@ -213,9 +213,6 @@ class Output(Struct):
     """The results of this member's proposals that are not in ``resolved``."""
     reads: Sequence[RequestId] = ()
     """Reads that are linearizable after ``apply`` is applied and before the next step."""
-    is_routine: bool = True
-    """The step has only replicated commands and confirmed reads, so the member's status is as
-    before, apart from its indexes. The remaining fields are then empty."""
     replies: Sequence[OperationReply] = ()
     """The replies to operations that this member requested."""
     incompatible: Sequence[tuple[NodeId, str]] = ()

@@ -79,7 +79,7 @@ def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -
 
 
 def are_valid(entries: Sequence[Entry], index: Index, term: Term, last_term: Term) -> bool:
-    """Whether entries can be read, and can follow entry ``index`` of ``term`` up to ``last_term``."""
+    """Whether entries are valid after entry ``index`` of ``term``, up to ``last_term``."""
     for entry in entries:
         index += 1
         if entry.index != index or not term <= entry.term <= last_term:
@@ -167,4 +167,4 @@ def take_answers(raft: RaftState, answers: Sequence[Answer]) -> None:
     ``Forward`` may arrive twice, so the other one may have been appended. The proposer repeats the
     proposal and gets its result.
     """
-    raft.answers.extend(answer for answer in answers if answer.status in _FINAL)
+    raft.answers += [answer for answer in answers if answer.status in _FINAL]

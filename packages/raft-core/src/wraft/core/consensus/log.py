@@ -94,14 +94,15 @@ class Log:
 
         :raises InvariantBroken: they leave a gap, or a term decreases
         """
-        if not follow(entries, self.last_index, self.last_term):
-            raise InvariantBroken(
-                f"entries {entries[0].index} to {entries[-1].index} cannot follow "
-                f"entry {self.last_index} of term {self.last_term}"
-            )
-        if entries:
-            self._entries += entries
-            self.last_index, self.last_term = entries[-1].index, entries[-1].term
+        index, term = self.last_index, self.last_term
+        for entry in entries:
+            if entry.index != index + 1 or entry.term < term:
+                raise InvariantBroken(
+                    f"entry {entry.index} cannot follow entry {index} of term {term}"
+                )
+            index, term = entry.index, entry.term
+        self._entries += entries
+        self.last_index, self.last_term = index, term
 
     def truncate_from(self, index: Index) -> None:
         """Remove entry ``index`` and all after it."""

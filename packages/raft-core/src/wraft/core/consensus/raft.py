@@ -6,6 +6,7 @@ over ``RaftState``, in the other modules of ``consensus``.
 """
 
 from collections.abc import Callable, Sequence
+from math import inf
 from random import Random
 from typing import Any, Final, get_args
 
@@ -137,6 +138,7 @@ class Raft(RaftState):
         """
         self.now = now
         self.time = time
+        self.is_routine = True
         proposals: list[Proposed] = []
         for item in inputs:
             if type(item) is Received:
@@ -414,11 +416,12 @@ def take_output(raft: RaftState) -> Output:  # noqa: C901 - the hot path: no mor
 
 def _take_changes(raft: RaftState, out: Output) -> None:
     """Add the outputs that a routine step does not have."""
-    out.is_routine, raft.is_routine = False, True
     if raft.node_id in raft.tombstones and raft.role is not LEADER:
         raft.removed = True
-    out.replies, raft.replies = raft.replies, []
-    out.incompatible, raft.incompatible = raft.incompatible, []
+    if raft.replies:
+        out.replies, raft.replies = raft.replies, []
+    if raft.incompatible:
+        out.incompatible, raft.incompatible = raft.incompatible, []
     role, configuration = raft.reported
     out.role = raft.role if raft.role is not role else None
     out.configuration = raft.configuration if raft.configuration != configuration else None
@@ -461,7 +464,8 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
         or pending.replaces_all
         or raft.now >= pending.save_deadline
     ):
-        pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
+        if pending.save_deadline == inf:
+            pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
         return None
     sync = pending.hard_state or raft.configuration_index != pending.configuration_index
     write: Write | Checkpoint

@@ -100,7 +100,7 @@ def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeI
 # --- messages -----------------------------------------------------------------------------------
 
 
-def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
+def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:  # noqa: C901, PLR0912 - the hot path: no more calls
     """Send to each peer what it lacks, if its window is open, and a heartbeat if one is due.
 
     Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.

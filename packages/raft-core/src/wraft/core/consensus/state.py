@@ -95,6 +95,10 @@ class RaftState:
         self.app = app
         """Names this member's State (``membership.other_clusters``); "" fits any app."""
 
+        self.is_routine = False
+        """The latest step has only replicated commands and confirmed reads, so the member's status
+        is as before, apart from its indexes. Whatever does more must clear this."""
+
         # Persistent state (paper, figure 2).
         self.term: Term = restored.term
         self.voted_for: NodeId | None = restored.voted_for
@@ -163,8 +167,6 @@ class RaftState:
             self.reset_election_timer()
 
         # What the end of a step returns, and clears.
-        self.is_routine = False
-        """See ``Output``. Most inputs clear it before their handler runs (``raft.Raft.step``)."""
         self.sends: list[Send] = []
         self.answers: list[Answer] = []
         self.replies: list[OperationReply] = []

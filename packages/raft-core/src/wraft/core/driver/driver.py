@@ -648,9 +648,7 @@ class Driver:
             raise
         finally:
             self._pumping = False
-        if self.problem is not None:  # Nobody handles the deadlines of what still waits.
-            self.deadline = inf
-        elif self._timers.deadline < self.deadline:
+        if self._timers.deadline < self.deadline and self.problem is None:
             self.deadline = self._timers.deadline
         self._pumped()
         if not self.is_routine:
@@ -694,7 +692,7 @@ class Driver:
             time = self._log_clock.stamp(now) if self._machine.takes_context else 0
             out = self.raft.step(now, inputs, time)
             self.deadline = out.deadline
-            if out.is_routine and self.is_routine:
+            if self.raft.is_routine and self.is_routine:
                 self._carry_out(out)
             else:
                 self._carry_out_changes(out)
@@ -783,7 +781,8 @@ class Driver:
         if machine.takes_context or self.raft.leadership is not None:
             self._update_timers()
             corruption.on_change(self._now, entries)
-        if self._compaction.is_due(self.raft.applied_index) and self.problem is None:
+        is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
+        if is_due and self.problem is None:
             self._take_snapshot()
         if machine.program.sized is not None:
             self.quota.check()

@@ -17,7 +17,7 @@ from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 import msgspec
 from msgspec import ValidationError, inspect
 
-from wraft.core.wire.decoding import MsgpackDecoder
+from wraft.core.wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder
 
 T = TypeVar("T")
 
@@ -45,7 +45,13 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 
     def decode_all(self, items: Collection[bytes]) -> list[T]:
         """:raises msgspec.DecodeError: one is no such command, or has an unknown field"""
-        commands = super().decode_all(items)
+        try:
+            for data in items:  # A call of ``decode`` for each would cost as much as decoding it.
+                if len(data) > MAX_NESTING:
+                    self._require_shallow(data)
+            commands = [*map(self._decode, items)]
+        except DECODE_ERRORS as error:
+            raise msgspec.DecodeError(str(error)) from error
         if not _encode(commands).endswith(b"".join(items)):
             for data in items:
                 self.check(_decode_builtins(data))

@@ -42,7 +42,7 @@ Pyodide can. Each level has at least one byte, so shorter data needs no check.""
 
 _CONTAINERS: Final = bytes([*range(0x80, 0xA0), 0xDC, 0xDD, 0xDE, 0xDF])
 _FLAT: Final = (int, float, bool, str, bytes, bytearray, None, NoneType, ...)
-_ERRORS: Final = (UnicodeError, RecursionError)
+DECODE_ERRORS: Final = (UnicodeError, RecursionError)
 """msgspec has no own errors for text that is not UTF-8, and for a stack that is nearly full."""
 
 
@@ -66,24 +66,14 @@ class MsgpackDecoder(Generic[T]):
             self._require_shallow(data)
         try:
             return self._decode(data)
-        except _ERRORS as error:
-            raise DecodeError(str(error)) from error
-
-    def decode_all(self, items: Collection[bytes]) -> list[T]:
-        """Decode many values. A call of ``decode`` for each would cost as much as decoding it."""
-        try:
-            for data in items:
-                if len(data) > MAX_NESTING:
-                    self._require_shallow(data)
-            return [*map(self._decode, items)]
-        except _ERRORS as error:
+        except DECODE_ERRORS as error:
             raise DecodeError(str(error)) from error
 
     def _require_shallow(self, data: bytes | memoryview) -> None:
         if self._decode_exact is not None:
             try:
                 self._decode_exact(data)
-            except (DecodeError, *_ERRORS):
+            except (DecodeError, *DECODE_ERRORS):
                 pass
             else:
                 return

@@ -5,7 +5,7 @@ A new field goes to the end and has a default; any other change needs a new vers
 ``codec``. A message does not name its sender: the transport knows it, and a peer could lie.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
 
 import msgspec
@@ -622,10 +622,11 @@ def fitting(items: Sequence[Item], limit: int) -> int:
     return len(items)
 
 
-def batches(items: Sequence[T], limit: int) -> Iterator[tuple[T, ...]]:
-    """Yield the items in order, in groups of at most ``limit`` bytes."""
-    start = 0
-    while start < len(items):
-        stop = start + fitting(items[start:], limit) if start else fitting(items, limit)
-        yield tuple(items[start:stop])
-        start = stop
+def batches(items: Sequence[T], limit: int) -> list[tuple[T, ...]]:
+    """Return the items in order, in groups of at most ``limit`` bytes."""
+    groups = []
+    while items:
+        count = fitting(items, limit) if len(items) > 1 else 1
+        groups.append(tuple(items[:count]))
+        items = items[count:]
+    return groups

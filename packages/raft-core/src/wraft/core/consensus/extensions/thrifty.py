@@ -21,9 +21,9 @@ When the others get the entries:
   ``thrifty_delay`` at most.
 - Only entries after the last batch are held back. A member that is behind catches up normally.
 
-Rounds of reads (``consensus.reads``) are held back in the same way. If a member of the quorum cannot
-take new entries (its window is full, it probes, or it needs a snapshot), everything goes to all
-members immediately, until the next heartbeat chooses a quorum again.
+Rounds of reads (``consensus.reads``) are held back in the same way. If a member of the quorum
+cannot take new entries (its window is full, it probes, or it needs a snapshot), everything goes to
+all members immediately, until the next heartbeat chooses a quorum again.
 """
 
 from collections import defaultdict, deque
