@@ -173,6 +173,7 @@ bench-docs: ## the same in under five minutes, written into the documents; needs
 
 .PHONY: bench-core
 bench-core: python ## what the core costs here; BENCH="--json FILE", "--compare FILE", "--help"
+	@$(BIN)/python -m benchmarks.work
 	@$(BIN)/python -m benchmarks.core $(BENCH)
 
 .PHONY: bench-pyodide

@@ -215,7 +215,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "an early reply acknowledges entries that are not durable",
         "test_no_history_breaks_an_invariant",
         "core/consensus/raft.py",
-        "min(upto, raft.pending_writes.durable_index)",
+        "min(upto, pending.durable_index)",
         "upto",
     ),
     Mutant(
@@ -416,7 +416,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a leader takes commands until the closing is committed",
         "test_proposals_are_refused_as_soon_as_the_closing_is_in_the_log",
         "core/consensus/leader.py",
-        "raft.configuration.is_closed",
+        "configuration.is_closed",
         "raft.committed_configuration.is_closed",
     ),
 )

@@ -26,7 +26,7 @@ QUEUE_BUGS = (
         "take",
         "if len(known) == len(batch):",
         "if False:",
-        ("progress",),
+        ("progress", "exactly once"),
         "queues",
     ),
     Bug(

@@ -13,7 +13,7 @@ REPLICATION_BUGS = (
     Bug(
         "an early reply acknowledges entries that are not durable",
         "_reply_when_durable",
-        "min(upto, raft.pending_writes.durable_index)",
+        "min(upto, pending.durable_index)",
         "upto",
         ("durable before send",),
         "slow-storage",

@@ -59,7 +59,8 @@ def latencies(seed: int, fault: Fault, *, thrifty: bool) -> Iterator[float]:
     while not is_complete(cluster):
         cluster.schedule.run_next()
     (leader,) = cluster.leaders
-    for _ in range(WRITES):
+    first_heartbeat = cluster.now + cluster.config.heartbeat_interval
+    while cluster.now < first_heartbeat + 10 * THRIFTY_DELAY:
         write(world, leader)
     raft = raft_of(cluster, leader)
     fast = leadership_of(raft).thrifty

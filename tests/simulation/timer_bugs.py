@@ -6,8 +6,8 @@ TIMER_BUGS = (
     Bug(
         "the time of a leader whose clock is behind takes the state's time back",
         "apply",
-        "max(timeline.now, time)",
-        "time",
+        "if time > timeline.now:",
+        "if True:",
         ("context",),
         "context",
     ),
@@ -22,7 +22,7 @@ TIMER_BUGS = (
     Bug(
         "a command overtakes a timer that is due",
         "_apply_all",
-        "if timers:",
+        "if self.timeline.timers:",
         "if False:",
         ("context",),
         "context",

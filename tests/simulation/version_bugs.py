@@ -25,7 +25,7 @@ VERSION_BUGS = (
     Bug(
         "a command is appended although members cannot apply it",
         "on_proposals",
-        "if proposal.state_version > raft.configuration.state_version:",
+        "if proposal.state_version > configuration.state_version:",
         "if False:",
         ("running", "progress", *_SAFETY),
         _UPDATES,
@@ -58,8 +58,8 @@ VERSION_BUGS = (
     Bug(
         "a member skips an entry that it cannot apply",
         "_take_applicable",
-        "or not raft.versions.can_apply",
-        "",
+        "if not raft.versions.can_apply:",
+        "if False:",
         _SAFETY,
         _UPDATES,
     ),

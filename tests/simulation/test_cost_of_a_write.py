@@ -1,0 +1,17 @@
+"""The work of one write does not creep up. `python -m benchmarks.work --functions` itemizes it."""
+
+import pytest
+
+from benchmarks.work import count
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "at_leader, max_calls, max_bytecodes", [(True, 175, 7000), (False, 238, 9400)]
+)
+def test_a_write_stays_within_its_budget(
+    at_leader: bool, max_calls: int, max_bytecodes: int
+) -> None:
+    calls, bytecodes = count(at_leader=at_leader).per_write()
+    assert 0.8 * max_calls < calls <= max_calls, "if it has become cheaper, lower the budget"
+    assert bytecodes <= max_bytecodes
