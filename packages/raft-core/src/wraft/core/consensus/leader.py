@@ -45,7 +45,9 @@ def start_term(raft: RaftState, leadership: Leadership) -> None:
 def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     """Do what is due at the end of a leader's step, and then send all messages."""
     heartbeat = raft.now >= leadership.heartbeat_deadline
-    if heartbeat or raft.idleness.is_idle or leadership.reconsider or leadership.transfer:
+    if raft.idleness.is_idle:
+        idle_heartbeats.check_activity(raft, leadership)
+    if heartbeat or leadership.reconsider or leadership.transfer is not None:
         _maintain(raft, leadership, heartbeat=heartbeat)
         if raft.role is not LEADER:
             return

@@ -4,6 +4,9 @@ Each new input runs the pump, unless it runs already. The pump takes all inputs,
 the algorithm and carries out its output. Inputs that arrive meanwhile belong to the next step. With
 a synchronous storage one call receives a message, stores it and replies.
 
+Most steps are *routine*: they only replicate commands and confirm reads. Headers, membership
+changes, repairs and the observers of the status are considered only after the other steps.
+
 The driver has no event loop. ``Node`` gives it real time, the simulator virtual time.
 """
 

@@ -161,6 +161,7 @@ class Proposals(Timed):
         self._max_bytes = max_bytes
         self._batch_bytes = batch_bytes
         self.pending: dict[RequestId, _Pending] = {}
+        """All proposals without a result. Do not change it."""
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
         self._alone: dict[RequestId, tuple[int, int, str]] = {}
