@@ -100,7 +100,6 @@ class NativePlatform:
                 url,
                 **options,
                 compression=None,
-                happy_eyeballs_delay=0.25,  # A dead IP address must not hide the others.
                 open_timeout=None,
                 ping_interval=None,
                 close_timeout=1,

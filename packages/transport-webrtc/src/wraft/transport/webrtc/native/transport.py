@@ -115,7 +115,6 @@ class NativeSocket:
                 self._url,
                 **options,
                 compression=None,
-                happy_eyeballs_delay=0.25,  # A dead IP address must not hide the others.
                 close_timeout=_CLOSE_TIMEOUT,
                 ping_interval=_PING_INTERVAL,
                 ping_timeout=_PING_INTERVAL,
