@@ -125,7 +125,7 @@ class Database:
                 "has stopped writing. Put the files back, or start again as a new member."
             )
         if checkpoint is None and len(records) <= ROWS:
-            # One statement is a transaction by itself, without BEGIN and COMMIT.
+            # One statement is its own transaction, without BEGIN and COMMIT.
             insert_records(self._connection, self._last + 1, records)
         else:
             self._write_transaction(checkpoint, records)
