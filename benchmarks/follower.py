@@ -54,12 +54,12 @@ class Follower:
         self.follow([self._message(0)])
 
     def append(self, record: bytes, done: _Done, *, sync: bool) -> None:  # noqa: ARG002  see `Storage`
-        """Store a record at once, as `Storage`."""
+        """Store a record immediately; see `Storage`."""
         self._records.append(record)
         done(None)
 
     def checkpoint(self, record: bytes, done: _Done) -> None:
-        """Replace all records at once, as `Storage`."""
+        """Replace all records immediately; see `Storage`."""
         self._records = [record]
         done(None)
 

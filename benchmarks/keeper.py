@@ -118,7 +118,7 @@ async def median_seconds(*actions: Callable[[], Awaitable[object]]) -> list[floa
 
 
 async def measure_write(port: int, room: int, folder: Path) -> str:
-    """Return a sentence on the time of a write."""
+    """Describe the latency of a write."""
     async with KeeperClient(port, room) as ann:
         await ann.enter()
         await ann.read()
@@ -200,7 +200,7 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
             rate = (leaders.heartbeats - before) / seconds
             print(
                 f"{count:,} open lists: {opened.memory / 1e6:.1f} MB, {opened.cores:.0%} of a core,"
-                f" {rate:,.0f} heartbeats a second"
+                f" {rate:,.0f} heartbeats per second"
             )
             if rate < 0.9 * count:
                 print("  too few heartbeats: the machine is too busy for the keeper or its clients")
@@ -213,7 +213,7 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
     print(
         f"a million lists, {OPEN_PART:.0%} of them open:\n"
         f"  disk: 1,000,000 x {disk / lists / 1000:.1f} KB = {disk / lists / 1000:.1f} GB\n"
-        f"  processor: {windows:,.0f} heartbeats a second x {each_cores * 1e6:.0f} µs ="
+        f"  processor: {windows:,.0f} heartbeats per second x {each_cores * 1e6:.0f} µs ="
         f" {windows * each_cores:.1f} cores, so {processes} processes at half load\n"
         f"  memory: {processes} x {closed.memory / 1e6:.0f} MB + {windows:,.0f} x"
         f" {each_memory / 1000:.0f} KB ="
@@ -222,7 +222,7 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
 
 
 def view(port: int, count: int, ready: Event) -> None:
-    """Follow the list in room 1 with this many viewers, for ever."""
+    """Follow the list in room 1 with this many viewers, forever."""
 
     async def follow(entered: asyncio.Barrier) -> None:
         async with KeeperClient(port, 1) as viewer:
@@ -253,7 +253,7 @@ async def measure_viewers(process: Process, count: int, seconds: float) -> None:
         viewers.start()
         if not await asyncio.to_thread(ready.wait, 120):
             raise TimeoutError("the viewers have not connected")
-        for name, pause in ("20 writes a second", 0.05), ("one write after the other", 0):
+        for name, pause in ("20 writes per second", 0.05), ("back-to-back writes", 0):
             times: tuple[list[float], ...] = ([], [])
             cores = [0.0, 0.0]
             for turn in range(6):
@@ -287,7 +287,7 @@ def main() -> None:
     parser.add_argument(
         "--postgresql",
         action="store_true",
-        help="in place of SQLite; its own memory and processor time are not counted",
+        help="instead of SQLite; its own memory and processor time are not counted",
     )
     options = parser.parse_args()
     if not 1 <= options.open <= options.lists or options.seconds < 1:

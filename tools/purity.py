@@ -83,17 +83,17 @@ def _may_import(module: str, name: str) -> bool:
 
 
 def main() -> int:
-    """Print all problems; return 1 if there is one."""
-    problems = [
+    """Print all errors; return 1 if there are any."""
+    errors = [
         f"{path}: {error}"
         for path in sorted(CORE.rglob("*.py"))
         for error in check_module(
             ".".join(path.relative_to(CORE).with_suffix("").parts), path.read_text()
         )
     ]
-    for error in problems:
+    for error in errors:
         print(error)
-    return 1 if problems else 0
+    return 1 if errors else 0
 
 
 if __name__ == "__main__":

@@ -63,7 +63,7 @@ class Verdict(Struct, frozen=True):
     """The check of linearizability of a result."""
 
     result: str
-    sentence: str
+    violation: str
 
 
 class Point(Struct, frozen=True):
@@ -97,9 +97,9 @@ class Result(Struct, frozen=True):
     @property
     def error(self) -> str:
         """Why the result cannot be used: its operations were not linearizable or not checked."""
-        result, sentence = self.verdict.result, self.verdict.sentence
-        if sentence:
-            return f"{result}: {sentence}"
+        result, violation = self.verdict.result, self.verdict.violation
+        if violation:
+            return f"{result}: {violation}"
         return result if result != LINEARIZABLE and self.writes.acknowledged else ""
 
     def run(self) -> Run:
@@ -219,7 +219,7 @@ class BenchCluster:
             "seconds": seconds,
             "warm_up": 0.0,
             "reads": load.reads,
-            "batch": load.batch if load.at_once else 1,
+            "batch": load.batch if load.bulk else 1,
         }
         page = self.page(follower=load.follower)
         text: str = await page.evaluate(

@@ -14,10 +14,10 @@ END: Final = "<!-- end of figures -->"
 PICTURE: Final = "performance.svg"
 
 _SENTENCES: Final = {
-    ONE.name: "Three Chromium windows that store in localStorage make {} writes a second, one at a "
+    ONE.name: "Three Chromium windows using localStorage commit {} writes per second, one at a "
     "time. That is {} of the rate of plain JavaScript that only sends and stores the same bytes.",
-    MANY_WRITES.name: "With 256 writes in flight they make {}, or {} of its rate.",
-    ONE_DISK.name: "With IndexedDB, the default, they make {} one at a time, or {} of its rate.",
+    MANY_WRITES.name: "With 256 writes in flight they commit {}, or {} of its rate.",
+    ONE_DISK.name: "With IndexedDB, the default, they commit {} one at a time, or {} of its rate.",
 }
 
 

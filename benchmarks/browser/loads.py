@@ -20,14 +20,14 @@ class Load(Struct, frozen=True):
     follower: bool = False
     reads: float = 0.0
     """The share of operations that are reads, 0 to 1."""
-    at_once: bool = False
+    bulk: bool = False
     """Ours proposes each `batch` in one call."""
     durability: Durability = Durability.BROWSER
 
     @property
     def has_limit(self) -> bool:
-        """Whether the limit runs it. That has no reads, and always sends a batch at once."""
-        return not self.reads and not self.at_once
+        """Whether the limit can run it. The limit has no reads, and always sends in bulk."""
+        return not self.reads and not self.bulk
 
     @property
     def batch(self) -> int:
@@ -41,10 +41,10 @@ ONE_MIXED: Final = Load("one, half reads", 1, reads=0.5)
 MANY_WRITES: Final = Load("256, leader", MANY)
 MANY_FOLLOWER: Final = Load("256, follower", MANY, follower=True)
 MANY_MIXED: Final = Load("256, half reads", MANY, reads=0.5)
-MANY_AT_ONCE: Final = Load("256, propose_many", MANY, at_once=True)
+MANY_IN_BULK: Final = Load("256, propose_many", MANY, bulk=True)
 ONE_DISK: Final = Load("one, IndexedDB", 1, durability=Durability.DISK)
 MANY_DISK: Final = Load("256, IndexedDB", MANY, durability=Durability.DISK)
 
-LOADS: Final = (ONE, ONE_FOLLOWER, ONE_MIXED, MANY_WRITES, MANY_AT_ONCE, MANY_FOLLOWER, MANY_MIXED)
+LOADS: Final = (ONE, ONE_FOLLOWER, ONE_MIXED, MANY_WRITES, MANY_IN_BULK, MANY_FOLLOWER, MANY_MIXED)
 """Those of a cluster that stores in localStorage."""
 DISK_LOADS: Final = (ONE_DISK, MANY_DISK)

@@ -1,6 +1,6 @@
 """The least that introduces clients: one dict of WebSockets, and no rule at all.
 
-Its figures are what Python and the library `websockets` cost by themselves.
+Its figures show the overhead of Python and `websockets` alone.
 """
 
 import asyncio

@@ -23,7 +23,7 @@ SIGNALS: Final = 24
 
 
 class Round(Struct, frozen=True):
-    """What was measured at once, of one server. Times are in seconds."""
+    """One round of measurements of one server. Times are in seconds."""
 
     connections: float
     """Held at the same time."""
@@ -39,7 +39,7 @@ class Round(Struct, frozen=True):
     """From one client to another, one signal at a time."""
     p99: float
     relays: float
-    """Signals a second, 64 at a time."""
+    """Signals per second, 64 at a time."""
     relay_processor: float
     """The server's processor time for a signal, 64 at a time."""
     busy: float

@@ -44,10 +44,10 @@ def _bare_relay(port: int, _connections: int) -> list[str]:
 
 
 def _peerjs(port: int, connections: int) -> list[str]:
-    patience = ["--alive_timeout", "3600000"]  # its clients would send heartbeats
+    timeout = ["--alive_timeout", "3600000"]  # its clients would send heartbeats
     limit = ["--concurrent_limit", str(connections)]
     program = str(_PEERJS / "node_modules/.bin/peerjs")
-    return [program, "--host", "127.0.0.1", "--port", str(port), *limit, *patience]
+    return [program, "--host", "127.0.0.1", "--port", str(port), *limit, *timeout]
 
 
 SERVERS: Final = (

@@ -111,7 +111,7 @@ class Etcd:
             raise MemberFailed(f"etcd: {reply}")
 
     def kill(self, member: int) -> None:
-        """End a process at once. It is not asked any more."""
+        """Kill a process, and stop sending requests to it."""
         self._processes.pop(member).kill()
 
 

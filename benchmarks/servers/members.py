@@ -70,7 +70,7 @@ class Members:
         return [status.snapshot_index for status in (await self._statuses()).values()]
 
     def kill(self, member: int) -> None:
-        """End a process at once. No more requests are sent to it."""
+        """Kill a process, and stop sending requests to it."""
         self._processes.pop(member).kill()
 
 

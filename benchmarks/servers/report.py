@@ -141,4 +141,4 @@ members per request. "memory" stores nothing, "journal" is never flushed, and "d
 write on a majority. Ours encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends
 them through its log. etcd has a client in another process: a read that needs no other member takes
 0.2 ms. "max ms": the longest pause. The rows with a number of keys use the State `coordination` on
-a disk, and "256 writes" goes on until each of our members has taken a snapshot."""
+a disk, and "256 writes" runs until each of our members has taken a snapshot."""

@@ -33,7 +33,7 @@ class System(Protocol):
         """
 
     def kill(self, member: int) -> None:
-        """End a process at once, with SIGKILL."""
+        """Kill a process with SIGKILL."""
 
 
 async def measure(system: System, load: Load) -> tuple[LoadResult, float]:

@@ -70,5 +70,5 @@ def test_the_program_of_the_front_page(tmp_path: Path) -> None:
 def test_the_front_page_gives_the_measured_ratio() -> None:
     measured = summary((DOCS / "explanation/performance.md").read_text())
     front_page = (DOCS / "index.md").read_text()
-    assert "writes a second" in measured
+    assert "writes per second" in measured
     assert between_marks(front_page, measured) == front_page

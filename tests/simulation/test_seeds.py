@@ -117,7 +117,7 @@ EXPECTED = {
         )
     ),
     "rolling-updates": Expected(("outdated member", "snapshots installed", "update")),
-    "shutdowns": Expected(("shutdown", "leader stops at once")),
+    "shutdowns": Expected(("shutdown", "leader stops immediately")),
     "timers": Expected(("crash", "partition", "pause", "isolated leader"), {"state timers": 1000}),
     "context": Expected(("crash", "snapshots installed", "clock jump"), {"state timers": 500}),
     "thrifty": Expected(("pause", "partition", "slow storage", "change: done", "full", "crash")),

@@ -87,7 +87,7 @@ class ChromiumProcess:
         raise RuntimeError(f"Chromium ended with status {self._process.returncode} at its start")
 
     def kill(self) -> None:
-        """Kill all of its processes at once. The profile keeps only what is on disk."""
+        """Kill all of its processes immediately. The profile keeps only what is on disk."""
         kill_tree(self._process)
 
     def close(self) -> None:

@@ -44,7 +44,7 @@ class KeeperClient:
         self.keeper_id = "@" + "0" * 32
         self.term = 1
         self.last = (0, 0)
-        """The index and the term of the entry after which `append` goes on."""
+        """The index and the term of the entry after which `append` continues."""
         self.passed: deque[frames.KeeperFrame] = deque()
         """Frames that came while `expect` waited for another kind."""
         self._options = {"max_size": None, "ping_interval": None, "proxy": None} | options
@@ -135,7 +135,7 @@ class KeeperClient:
         self.last = (reply.match_index, self.term if items else self.last[1])
 
     async def read(self, after: int = 0) -> list[bytes]:
-        """Return the data of all later entries. `append` then goes on after them."""
+        """Return the data of all later entries. `append` then continues after them."""
         items: list[bytes] = []
         while True:
             await self.post(FetchLog(after + len(items), 1 << 20))

@@ -162,7 +162,7 @@ let thrifty = false;
 let held = []; // messages to the other follower, sent as one
 function later(message) {
   if (held.push(message.slice()) === 1) setTimeout(sendHeld, BATCH_DELAY);
-  else if (held.length * message.length > 2 ** 16) sendHeld(); // a channel takes no more at once
+  else if (held.length * message.length > 2 ** 16) sendHeld(); // a channel's maximum message size
 }
 function sendHeld() {
   if (held.length === 0) return;

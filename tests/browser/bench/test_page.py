@@ -57,7 +57,7 @@ def a_run_is_shown_in_all_windows_and_can_be_downloaded(bench: Cluster) -> None:
     field = window.by_id("field-outstanding")
     field.fill("5000")
     window.by_id("bench-start").click()
-    error = window.page.locator("#bench-field-outstanding-problem")
+    error = window.page.locator("#bench-field-outstanding-error")
     expect(error).to_have_text("Concurrency must be 1 to 4,096, not 5,000.")
     expect(field).to_be_focused()
     found = {"a problem": violations(window.page, 640, "light")}
@@ -121,7 +121,7 @@ def faults_affect_the_member_of_their_window(bench: Cluster) -> None:
     others = [window for window in bench.windows if window is not isolated]
     isolated.by_id("isolate-seconds").fill("long")
     isolated.by_id("isolate").click()
-    expect(isolated.page.locator("#bench-isolate-problem")).to_have_text(
+    expect(isolated.page.locator("#bench-isolate-error")).to_have_text(
         "Seconds must be a number, not 'long'."
     )
     isolated.by_id("isolate-seconds").fill("120")

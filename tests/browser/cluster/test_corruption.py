@@ -25,7 +25,7 @@ def test_windows_with_a_random_state_say_so_and_offer_their_own(
     Cluster(windows, introducer).form()
     windows[0].by_id("add-77").click()
     for window in windows:
-        expect(window.by_id("saving-sentence")).to_have_text("Devices had different data.")
+        expect(window.by_id("saving-message")).to_have_text("Devices had different data.")
         expect(window.by_id("problem")).to_contain_text("came to differ at")
     total = windows[0].by_id("total").inner_text()
     for window in windows:
@@ -54,11 +54,11 @@ def test_a_lone_window_does_not_show_a_replay_that_differs(windows: list[Window]
     wait_until(lambda: int(window.fact("durable-index")) >= 4)
     window.reload()
     expect(window.by_id("opening")).to_contain_text("differently from how it was saved")
-    expect(window.by_id("saving-sentence")).to_have_text("The data cannot be shown.")
+    expect(window.by_id("saving-message")).to_have_text("The data cannot be shown.")
     expect(window.by_id("total")).to_be_hidden()
     window.by_id("stuck-options").click()
     window.by_id("confirm").click()
     expect(window.by_id("total")).to_be_visible()
-    expect(window.by_id("saving-sentence")).to_have_text("Saved on this device.")
+    expect(window.by_id("saving-message")).to_have_text("Saved on this device.")
     assert all("does not reproduce" in error for error in window.errors)
     window.errors.clear()

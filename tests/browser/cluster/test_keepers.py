@@ -209,9 +209,7 @@ def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> 
     expect(ann.by_id("together")).to_be_visible()
     ann.picture("devices")
     ann.by_id("keep-on-server").click()
-    expect(ann.by_id("keeping-state")).to_contain_text(
-        "if nobody opens the link to edit for 365 days"
-    )
+    expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the edit link for 365 days")
     assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     bob.open(f"?shared&owner{world.link}")
     bob.by_id("invite").click()
@@ -256,7 +254,7 @@ def test_a_frozen_keeper_saves_nothing_and_deletes_its_copy_later(make_world: Ma
     ann.picture("back")
     ann.close()
     eve.open(world.link)
-    expect(eve.by_id("gone-for-good")).to_be_visible()  # Not while the server has a copy.
+    expect(eve.by_id("permanently-lost")).to_be_visible()  # Not while the server has a copy.
 
 
 @pytest.mark.nightly
@@ -281,7 +279,7 @@ def test_sender_and_partner_are_told_if_the_keeper_is_away(make_world: MakeWorld
     world.keepers[0].process.kill()
     bob.open(world.link)
     expect(bob.by_id("opening")).to_contain_text("cannot be reached")
-    expect(bob.by_id("gone-for-good")).to_be_hidden()
+    expect(bob.by_id("permanently-lost")).to_be_hidden()
     world.keepers[0].start()
     bob.expect_titles("One")
 
@@ -303,7 +301,7 @@ def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
     keeper.start()
 
     world.open(ann).expect_titles("One")
-    expect(ann.by_id("keeper-problem")).to_contain_text("The server no longer has this list.")
+    expect(ann.by_id("keeper-error")).to_contain_text("The server no longer has this list.")
     expect(ann.by_id("copy-gone")).to_be_visible()
     ann.picture("gone")
     ann.by_id("copy-gone").click()
@@ -337,13 +335,13 @@ def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None
     keeper.start("--keep-total-bytes", "1")
     expect(world.open(ann).by_id("saving")).to_contain_text("Saved on a server.")
     ann.type("Two")  # Not with the leader's first entry, which may use a reserve.
-    expect(ann.by_id("keeper-problem")).to_contain_text("is full")
+    expect(ann.by_id("keeper-error")).to_contain_text("is full")
     expect(ann.by_id("saving")).to_have_text("Changes wait here. The server does not save.")
     ann.picture("full")
     keeper.process.kill()
     keeper.start()
     ann.expect_titles("One", "Two")
-    expect(ann.by_id("keeper-problem")).to_be_hidden()
+    expect(ann.by_id("keeper-error")).to_be_hidden()
     world.open(bob).expect_titles("One", "Two")
 
 

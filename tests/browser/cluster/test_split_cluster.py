@@ -66,7 +66,7 @@ def test_a_window_switches_to_the_other_version_and_adds_its_items(
     assert violations(other.page, 360, "light") == []
     assert "there" in json.dumps(saved)
     other.by_id("delete-old-version").click()
-    expect(other.by_id("question-text")).to_contain_text("lost for good")
+    expect(other.by_id("question-text")).to_contain_text("lost permanently")
     other.by_id("confirm").click()
     expect(other.by_id("old-version")).to_be_hidden()
     other.reload()

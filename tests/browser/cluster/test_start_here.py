@@ -22,7 +22,7 @@ def test_one_window_starts_and_the_waiting_ones_join_it(windows: list[Window]) -
     for window in windows:
         expect(window.by_id("opening")).to_contain_text("2 more devices wait")
         expect(window.by_id("start-here")).to_be_hidden()
-        window.by_id("gone-for-good").click()
+        window.by_id("permanently-lost").click()
         expect(window.by_id("start-here")).to_be_visible()
     assert violations(windows[2].page, 360, "light") == []
     windows[0].by_id("start-here").click()

@@ -1,4 +1,4 @@
-"""A link to view shows the data live, and gives its holder nothing else."""
+"""A view-only link shows the data live, and gives its holder nothing else."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.slow
 
 
 def link_to_view(window: Window) -> str:
-    """Return the fragment of the link to view. The dialog must show no other key with it."""
+    """Return the fragment of the view-only link. The dialog must show no other key with it."""
     key = window.fragment.strip("#/")
     window.by_id("invite").click()
     window.by_id("link-to-view").click()

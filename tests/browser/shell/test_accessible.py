@@ -59,7 +59,7 @@ def test_opening_screen_and_invitation_without_an_introducer(open_page: OpenPage
     assert problems(page) == []
     page = open_page()
     page.get_by_test_id("invite").click()
-    expect(page.get_by_test_id("invite-problem")).to_contain_text("cannot be reached")
+    expect(page.get_by_test_id("invite-error")).to_contain_text("cannot be reached")
     assert problems(page) == []
 
 

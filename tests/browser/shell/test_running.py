@@ -19,7 +19,7 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     # The app is shown before the first entries are committed. They come before this command.
     running.get_by_test_id("add-1").click()
     expect(running.get_by_test_id("total")).to_have_text("1")
-    for hidden in ("connection-problem", "problem", "message", "term"):
+    for hidden in ("connection-error", "problem", "message", "term"):
         expect(running.get_by_test_id(hidden)).to_be_hidden()
     toggle = running.get_by_test_id("panel-toggle")
     expect(toggle).to_have_attribute("aria-expanded", "false")

@@ -41,7 +41,7 @@ def errors(page: Page) -> Iterator[list[str]]:
 def test_a_lesson_plays_and_shows_the_code(page: Page, url: str, errors: list[str]) -> None:
     page.goto(url)
     assert page.locator(".member").count() == 5  # before Python runs
-    page.get_by_role("button", name="Go on").click()
+    page.get_by_role("button", name="Continue").click()
     expect(page.locator("#lesson-place")).to_have_text("2 of 5")
     expect(page.locator("#lesson-text")).to_contain_text("S5 does not start an election yet")
     page.get_by_role("button", name="Show the code").click()

@@ -16,7 +16,7 @@ def play(course: Course, place: int) -> None:
     limit = course.history.world.now + LONGEST
     while not (course.waiting and course.place[0] == place):
         if course.waiting:
-            course.go_on()
+            course.resume()
         else:
             assert course.history.advance(limit) is not None, f"it stays at {course.place}"
         course.check()

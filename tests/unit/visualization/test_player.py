@@ -25,7 +25,7 @@ def test_a_lesson_stands_still_until_one_goes_on() -> None:
     player = Player(Address("election"))
     assert player.waiting
     assert list(player.run(9.0)) == []
-    list(player.go_on())
+    list(player.resume())
     assert [one.major for _, one in player.run(9.0)] == [True]
     assert player.waiting
 

@@ -21,8 +21,8 @@ def test_a_partition_and_its_end_are_told() -> None:
     history = History(4, actions=read_actions("40000split15.41000write5.42000write2.120000heal"))
     text = " ".join(one.text for one in told(history, 2.0))
     assert "S1 and S5 on one side, S2, S3 and S4 on the other" in text
-    assert "The leader S5 takes x as entry 3" in text
-    assert "S5 has not heard a majority for an election timeout, so it steps down" in text
+    assert "The leader S5 adds x as entry 3" in text
+    assert "S5 has not heard from a majority for an election timeout, so it steps down" in text
     assert "S5 removes entry 3 (x), never committed" in text
 
 

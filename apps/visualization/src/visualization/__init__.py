@@ -1,5 +1,5 @@
-"""Raft to look at and to break: five members run the algorithm that ships, in one browser page.
+"""An interactive Raft visualization: five members run the real algorithm in one browser page.
 
-`simulation` has the members and their network, `story` says what happens, and `lessons` has
-prepared histories. These are plain Python. `page` draws them.
+`simulation` runs the members and their network, `story` narrates events, and `lessons` holds
+scripted histories. These are plain Python; `page` draws them.
 """

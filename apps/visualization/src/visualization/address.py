@@ -17,7 +17,7 @@ class Address(Struct, frozen=True):
 
 
 def read_address(fragment: str) -> Address:
-    """Read a fragment. What cannot be read is replaced by the first lesson."""
+    """Parse a URL fragment, falling back to the first lesson if it is invalid."""
     values = {key: one[-1] for key, one in parse_qs(fragment.lstrip("#")).items()}
     seed = values.get("seed", "")
     if seed.isdecimal():
@@ -27,7 +27,7 @@ def read_address(fragment: str) -> Address:
 
 
 def write_address(address: Address) -> str:
-    """Write what `read_address` reads."""
+    """Return the URL fragment that `read_address` parses."""
     if address.lesson:
         return f"#lesson={address.lesson}"
     actions = write_actions(list(address.actions))

@@ -1,4 +1,4 @@
-"""What the page shows, and how it goes on. Knows nothing of the page's elements."""
+"""Playback of a lesson or a history, independent of the DOM."""
 
 from collections.abc import Iterator
 from math import inf
@@ -14,7 +14,7 @@ from visualization.story.words import Happening
 from wraft.core.types import NodeId
 
 Told = tuple[int, Happening]
-"""A sentence with the number of its event."""
+"""An event's number and its description."""
 
 
 class Player:
@@ -26,7 +26,7 @@ class Player:
             self.course = Course(LESSONS[address.lesson])
         self._history = History(address.seed, actions=address.actions)
         self._major: list[int] = []
-        """The numbers of the events that changed the course of things."""
+        """The numbers of the major events."""
 
     @property
     def history(self) -> History:
@@ -43,7 +43,7 @@ class Player:
 
     @property
     def address(self) -> Address:
-        """How to see the same again."""
+        """The address that reproduces this history."""
         if self.course is not None:
             return Address(self.course.lesson.name)
         return Address("", self.history.seed, tuple(self.history.actions))
@@ -57,8 +57,8 @@ class Player:
             yield from self._after(event)
 
     def step(self, *, major: bool = False) -> list[Told]:
-        """Go on to the next event about which there is something to say."""
-        told = list(self.go_on())
+        """Advance to the next event that has a description."""
+        told = list(self.resume())
         while not any(one.major or not major for _, one in told):
             event = self.history.advance(inf)
             if event is None:
@@ -68,14 +68,14 @@ class Player:
                 break
         return told
 
-    def go_on(self) -> Iterator[Told]:
-        """End a pause of the lesson."""
+    def resume(self) -> Iterator[Told]:
+        """Resume a paused lesson."""
         if self.course is not None and self.course.waiting:
-            for event in self.course.go_on():
+            for event in self.course.resume():
                 yield from self._after(event)
 
     def act(self, action: Action) -> list[Told]:
-        """Do something to the cluster."""
+        """Apply a user's action to the cluster."""
         return [told for event in self.history.act(action) for told in self._after(event)]
 
     def _after(self, event: Event) -> Iterator[Told]:
@@ -90,7 +90,7 @@ class Player:
                 yield from self._after(following)
 
     def back(self) -> int:
-        """Return to the last event that changed the course of things. Returns its number."""
+        """Rewind to the last major event, and return its number."""
         earlier = [count for count in self._major if count < self.history.count]
         count = earlier[-1] if earlier else 0
         self._major = earlier
@@ -101,7 +101,7 @@ class Player:
         return self.history.count
 
     def sides(self) -> str:
-        """Return who is on the smaller side when the network is cut: the leader and one more."""
+        """Return the minority side of a partition: the leader and one other member."""
         leader: NodeId = self.world.leader() or MEMBERS[0]
         following = MEMBERS[(MEMBERS.index(leader) + 1) % len(MEMBERS)]
         return "".join(sorted((leader, following)))

@@ -1,4 +1,4 @@
-"""Finds the source of a function in the modules that run here, and colours it."""
+"""Finds a function's source in the loaded modules, and highlights it."""
 
 import importlib
 import inspect
@@ -31,7 +31,7 @@ def read_source(place: str) -> str:
 
 
 def colour(source: str) -> str:
-    """Return Python source as HTML, in which keywords, texts and comments have classes."""
+    """Return Python source as HTML, in which keywords, strings and comments have classes."""
     parts, end = [], 0
     for match in _TOKENS.finditer(source):
         parts.append(escape(source[end : match.start()]))

@@ -55,10 +55,10 @@ def test_a_non_member_is_never_recommended() -> None:
 
 def test_the_question_says_who_is_removed_and_what_may_be_lost(alone: Status) -> None:
     text = question(alone)
-    assert "This device goes on alone with its copy." in text
+    assert "This device continues alone with its copy." in text
     assert "Left out: b, c." in text
     assert "Changes known only to b, c will be missing." in text
-    assert "perhaps never saved, and will count as saved: numbers 8 to 9." in text
+    assert "never have been saved, but will count as saved: numbers 8 to 9." in text
 
 
 def test_the_question_says_which_members_have_newer_data() -> None:

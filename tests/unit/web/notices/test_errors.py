@@ -19,7 +19,7 @@ from wraft.web.storage.cluster_store import StorageMismatch
         (errors.InvalidConfig("odd number"), "wrong setting: odd number.", "site.json"),
         (errors.StorageFull("It."), "is full.", "Delete what you do not need"),
         (errors.UnsupportedVersion("Later."), "newer version", "Try again"),
-        (errors.StorageError("It says no."), "It says no.", "Solve that problem"),
+        (errors.StorageError("It says no."), "It says no.", "Fix that"),
         (StorageMismatch("No votes."), "list is damaged.", "open the link again"),
         (RuntimeError("boom"), "unexpected error stopped this page: boom.", "console"),
         (

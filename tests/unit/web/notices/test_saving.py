@@ -173,7 +173,7 @@ def test_a_device_that_has_stopped_says_why_and_what_to_do() -> None:
     assert stopped_notice(make_status(error="It was removed.", error_type="Removed")) == ""
     assert stopped_notice(make_status(error="The disk is full.")) == (
         "This device has stopped: The disk is full. The other devices have everything that was "
-        "saved. Reload the page to go on."
+        "saved. Reload the page to continue."
     )
     notice = stopped_notice(make_status(error="Delete something, then reload."))
     assert notice.lower().count("reload") == 1

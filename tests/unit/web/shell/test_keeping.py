@@ -108,7 +108,7 @@ async def test_the_devices_can_be_chosen_while_the_keeper_is_away(
     await ann.app.member.propose(Add(7))
     await ann.click("invite", "keep-on-devices")
     await ann.until(lambda: ann.page.is_shown("together"))
-    assert not ann.page.text("keeping-problem")
+    assert not ann.page.text("keeping-error")
     await keeper.start()
     await devices.reload(ann)
     assert not await starts_storing(ann)

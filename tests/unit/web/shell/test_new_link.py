@@ -196,7 +196,7 @@ async def test_a_link_is_made_although_the_click_comes_during_an_election(device
     make_link(ann)
     await ann.display.new_link._tasks["make"]
     ann.page.flush()
-    assert not ann.page.text("new-link-problem")
+    assert not ann.page.text("new-link-error")
     await devices.restarts(ann)
     assert ann.key != devices.key
 
@@ -207,10 +207,10 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
 ) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
-    await bob.shows("new-cluster-title", "If the others are gone")
+    await bob.shows("new-cluster-title", "If the others never return")
     make_link(bob)
     await bob.display.new_link._tasks["make"]
-    await bob.shows("new-link-problem", "first go on with this device's copy")
+    await bob.shows("new-link-error", "first continue with this device's copy")
     bob.page.click("close-new-link", "panel-toggle", "force-new-cluster")
     bob.page.click("confirm")
     await devices.restarts(bob)

@@ -1,4 +1,4 @@
-"""The page of a link to view shows what the keepers have, and says whether that is live."""
+"""The page of a view-only link shows what the keepers have, and says whether that is live."""
 
 from collections.abc import Callable
 from typing import Any
@@ -66,7 +66,7 @@ async def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
 async def test_a_site_without_keepers_says_that_the_link_cannot_work() -> None:
     screen = Screen()
     await screen.viewing.run([], NativePlatform(), None)
-    assert "A link to view needs a server" in screen.error
+    assert "A view-only link needs a server" in screen.error
     assert screen.browser.page.screen == "error"
 
 
@@ -76,7 +76,7 @@ async def test_it_says_what_to_ask_for_while_no_keeper_has_a_copy(screen: Screen
     screen.keepers.has(5)
     assert screen.text("view-state") == "Changes appear as they are made."
     screen.keepers.report(SourceStatus(has_data=True, has_no_copy=True))
-    assert screen.text("view-state").startswith("It may be out of date. A link to view works only")
+    assert screen.text("view-state").startswith("It may be out of date. A view-only link works")
     assert screen.total() == 5
 
 
@@ -86,7 +86,7 @@ async def test_an_app_that_ignores_can_write_is_disabled_and_refused(screen: Scr
     app = screen.browser.app
     assert app.root is screen.browser.page.app_root.firstChild
     assert " disabled>" in screen.browser.page.app_root.innerHTML
-    with pytest.raises(Refused, match="ask for the link to edit"):
+    with pytest.raises(Refused, match="ask for an edit link"):
         await app.member.propose(Add(1))
     assert "You can only look" in screen.text("message")
     assert (screen.total(), app.member.can_write, app.member.status.leader) == (1, False, None)

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
-from msgspec import Struct, field
+from msgspec import Struct
 
 from bench.load.generator import Load, Scheduler, Target
 from bench.load.recorder import Phase
@@ -50,7 +50,7 @@ class RunStatus(Struct, frozen=True, kw_only=True):
     """The time measured so far."""
     acknowledged: int = 0
     """Operations acknowledged during the measurement, up to the last point of the timeline."""
-    outstanding: int = field(default=0, name="under_way")
+    outstanding: int = 0
     errors: int = 0
 
 

@@ -21,7 +21,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import Final
 
-from msgspec import Struct, field
+from msgspec import Struct
 
 from bench.measurement.history import Operation, Outcome
 
@@ -35,13 +35,13 @@ class Verdict(Struct, frozen=True, kw_only=True):
 
     result: str = NOT_CHECKED
     """"linearizable", "not linearizable", or "not checked" if there was no operation."""
-    checked: int = field(default=0, name="judged")
+    checked: int = 0
     """The number of operations that were checked."""
     keys: int = 0
     """The number of registers that they used."""
-    total: int = field(default=0, name="of")
+    total: int = 0
     """The number of operations of the whole run, including the warm-up."""
-    violation: str = field(default="", name="sentence")
+    violation: str = ""
     """The first violation that was found; "" if there is none."""
 
 

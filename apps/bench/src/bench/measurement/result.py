@@ -105,7 +105,7 @@ class Result(Struct, kw_only=True):
     outside_errors: dict[str, int]
     unknown: int
     """Operations without an answer two seconds after the end."""
-    not_started: int = field(name="unbegun")
+    not_started: int
     """Operations of the open loop that were due, but never started: too many were outstanding."""
     lateness: Latency
     """Open loop: the delay between the intended and the real start of each operation. Latencies

@@ -32,7 +32,7 @@ class FaultsView:
         self._name_of = name_of
         self._leaving = leaving
         self._message = Text(make("p", "message", role="status", data_testid="fault-message"))
-        self._error = Text(make("p", "problem", id="bench-isolate-problem", role="alert"))
+        self._error = Text(make("p", "form-error", id="bench-isolate-error", role="alert"))
         self._countdown = Text(make("p", "countdown", role="timer", data_testid="countdown"))
         self._link_buttons = make("p", "buttons")
         self._peers: object = None
@@ -44,7 +44,7 @@ class FaultsView:
             value="5",
             inputmode="decimal",
             autocomplete="off",
-            aria_describedby="bench-isolate-problem",
+            aria_describedby="bench-isolate-error",
             data_testid="isolate-seconds",
         )
         rows = make("div", "fault-rows", *self._rows())

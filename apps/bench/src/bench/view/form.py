@@ -103,10 +103,10 @@ class FormView:
             id=name,
             inputmode="numeric" if field.whole else "decimal",
             autocomplete="off",
-            aria_describedby=f"{name}-problem",
+            aria_describedby=f"{name}-error",
             data_testid=f"field-{field.name}",
         )
-        error = Text(make("p", "problem", id=f"{name}-problem", role="alert"))
+        error = Text(make("p", "form-error", id=f"{name}-error", role="alert"))
         self._inputs[field.name], self._errors[field.name] = entry, error
         label = make("label", "", field.label, make("small", "", f" {field.unit}"), for_=name)
         made = self._fields[field.name] = make("div", "field", label, entry, error.element)

@@ -18,7 +18,7 @@ HEIGHT: Final = 356
 RADIUS: Final = 136
 DISC: Final = 36
 TERMS: Final = 8
-"""After so many terms the colours repeat."""
+"""After this many terms the colours repeat."""
 
 _ROLES: Final = {
     Role.FOLLOWER: "follower",
@@ -48,7 +48,7 @@ def place(member: NodeId) -> tuple[float, float]:
 
 
 def on_its_way(flight: Flight, now: float) -> tuple[float, float]:
-    """Return where a message is. It keeps to the right, so that it meets no answer."""
+    """Return where a message is. It keeps to the right, so that it does not overlap a reply."""
     (x1, y1), (x2, y2) = place(flight.sender), place(flight.receiver)
     length = ((x2 - x1) ** 2 + (y2 - y1) ** 2) ** 0.5
     along_x, along_y = (x2 - x1) / length, (y2 - y1) / length

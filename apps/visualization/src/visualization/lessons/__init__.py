@@ -1,1 +1,1 @@
-"""Prepared histories. Each pauses at the moments that matter, and says what to look at."""
+"""Scripted histories. Each pauses at its key moments and explains what to look at."""

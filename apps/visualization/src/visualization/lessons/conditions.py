@@ -6,7 +6,7 @@ from wraft.core.types import NodeId, Role
 
 
 def start(_: World) -> bool:
-    """Be true at once."""
+    """Do not wait."""
     return True
 
 
@@ -65,7 +65,7 @@ def both(one: Condition, other: Condition) -> Condition:
 
 
 def candidates(count: int) -> Condition:
-    """Wait until so many members are candidates in the same term."""
+    """Wait until this many members are candidates in the same term."""
 
     def condition(world: World) -> bool:
         terms = [raft.term for raft in world.running().values() if raft.role is Role.CANDIDATE]
@@ -75,7 +75,7 @@ def candidates(count: int) -> Condition:
 
 
 def replicated(value: str, count: int) -> Condition:
-    """Wait until the leader knows that so many members have a value."""
+    """Wait until the leader knows that this many members have a value."""
 
     def condition(world: World) -> bool:
         name = world.leader()
@@ -92,7 +92,7 @@ def replicated(value: str, count: int) -> Condition:
 
 
 def voters(expected: str) -> Condition:
-    """Wait until exactly these members decide, according to the leader."""
+    """Wait until exactly these members are the voters, according to the leader."""
 
     def condition(world: World) -> bool:
         name = world.leader()
@@ -105,7 +105,7 @@ def voters(expected: str) -> Condition:
 
 
 def tie(world: World) -> bool:
-    """Wait until two candidates of one term have all answers, and nobody has won."""
+    """Wait until two candidates of one term have all their replies, and neither has won."""
     running = world.running().values()
     votes = [raft.candidacy.votes for raft in running if raft.candidacy is not None]
     all_answered = [len(each) == len(running) for each in votes if each]

@@ -27,33 +27,33 @@ ELECTION: Final = Lesson(
         Moment(
             start,
             "Five members have just started, and none of them leads. The ring around each one is "
-            "its election timeout. Each timeout is random, so that they rarely end together.",
+            "its election timeout. Timeouts are random, so they rarely expire together.",
             source="wraft.core.consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.PRE_CANDIDATE),
-            "The first timeout has ended. S{who} does not start an election yet. It first asks "
-            "whether the others would vote for it. So a member with a bad connection cannot "
-            "disturb a leader that all others hear.",
+            "The first timeout has expired. S{who} does not start an election yet. It first asks "
+            "whether the others would vote for it, so that a member with a bad connection cannot "
+            "disrupt a working leader.",
             source=f"{_ELECTION}:campaign",
         ),
         Moment(
             any_is(Role.CANDIDATE),
             "A majority would. Now S{who} starts term 2, votes for itself, and asks for real "
-            "votes. Each member has one vote in a term. It gives it only to a member whose log "
-            "has all that its own log has.",
+            "votes. Each member has one vote per term, and grants it only to a candidate whose log "
+            "is at least as up to date as its own.",
             source=f"{_ELECTION}:on_request_vote",
         ),
         Moment(
             any_is(Role.LEADER),
             "Three of five votes are a majority: S{who} leads term 2. Nobody else can win this "
-            "term, because two majorities always share a member, and that one has voted.",
+            "term, because any two majorities share a member, and that member has already voted.",
             source=f"{_ELECTION}:_finish_election",
         ),
         Moment(
             settled,
             "The leader's heartbeats restart the timers of the others. As long as they arrive, "
-            "there is no election. Go on, stop the leader, and see who is next.",
+            "there is no election. Now try stopping the leader, and see who takes over.",
             source="wraft.core.consensus.follower:follow_leader",
         ),
     ),
@@ -67,8 +67,8 @@ SPLIT_VOTE: Final = Lesson(
         Moment(start, do=(Action("timeout", "1"),)),
         Moment(
             both(leads("1", 2), settled),
-            "S1 leads. What if it fails, and the timeouts of two others end at almost the "
-            "same time? Go on to stop it.",
+            "S1 is the leader. What if it fails, and two other members time out at almost the "
+            "same time? Continue to stop S1.",
             do=(Action("stop", "1"),),
         ),
         Moment(
@@ -80,12 +80,12 @@ SPLIT_VOTE: Final = Lesson(
         Moment(
             tie,
             "Two votes against two: nobody has three, and no vote can be taken back. This term has "
-            "no leader. But each has drawn a new random timeout, and one of them ends first.",
+            "no leader. But each has picked a new random timeout, and one of them expires first.",
             source="wraft.core.consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.LEADER),
-            "The next term has a leader. A split vote costs time, and never data.",
+            "The next term has a leader. A split vote costs time, but never data.",
         ),
     ),
     seed=254,
@@ -99,37 +99,37 @@ STALE_LEADER: Final = Lesson(
         Moment(both(leads("1", 2), settled), do=(Action("write", "1"),)),
         Moment(
             both(applied("5", "x"), settled),
-            "S1 leads, and all have the value x. Go on to cut the network in two: S1 stays with "
-            "S2, and both hear nothing of the others. Then somebody writes y to S1.",
+            "S1 leads, and every member has the value x. Continue to split the network: S1 and S2 "
+            "are cut off from the others. Then a client writes y to S1.",
             do=(Action("split", "12"), Action("write", "1")),
         ),
         Moment(
             has("2", "y"),
-            "S1 still believes that it leads, and S2 follows it. But y is on two members of five. "
-            "It is not committed, and nobody gets the answer that it was saved.",
+            "S1 still believes it is the leader, and S2 follows it. But only two of five members "
+            "have y, so it is not committed, and the client gets no confirmation.",
             source="wraft.core.consensus.replication:advance_commit",
         ),
         Moment(
             lambda world: not leads("1", 2)(world),
-            "S1 has not heard a majority for a whole election timeout, so it steps down. It can no "
-            "longer tell anybody an old state.",
+            "S1 has not heard from a majority for a whole election timeout, so it steps down. It "
+            "can no longer serve stale data.",
             source="wraft.core.consensus.leader:_hears_quorum",
         ),
         Moment(
             any_is(Role.LEADER),
-            "The other side has a majority and elects S{who}. Go on to write z there.",
+            "The other side has a majority and elects S{who}. Continue to write z there.",
             do=(Action("write", "{who}"),),
         ),
         Moment(
             applied("4", "z"),
-            "z is committed: three of five have it. Two logs now differ in the same place. Go on "
-            "to connect all members again.",
+            "z is committed: three of five have it. The logs now differ at the same index. "
+            "Continue to reconnect all members.",
             do=(Action("heal"),),
         ),
         Moment(
             both(lacks("12345", "y"), settled),
             "S1 and S2 have learned of the newer term. They have removed y, which was never "
-            "committed, and taken what the majority has. All five logs are the same.",
+            "committed, and adopted the majority's entries. All five logs are identical.",
             source="wraft.core.consensus.follower:merge",
         ),
     ),

@@ -1,4 +1,4 @@
-"""What a lesson is, and how it goes on."""
+"""Lessons, and the progress through one."""
 
 from collections.abc import Callable, Iterator
 from math import inf
@@ -20,10 +20,10 @@ LONGEST_START: Final = 5.0
 class Moment(Struct, frozen=True):
     """A point of a lesson.
 
-    :param when: it is reached after the first event with which this is true
-    :param text: the lesson pauses and shows it; "": it does not pause. "{who}" in it is the number
-        of the leader, or of who comes next to that
-    :param do: what happens when the reader goes on; "{who}" can be a target
+    :param when: the moment is reached after the first event that makes this true
+    :param text: shown while the lesson pauses; "" for no pause. "{who}" stands for the number of
+        the leader, or of the member closest to becoming it
+    :param do: what happens when the reader continues; "{who}" can be a target
     :param source: the function to read here, as "module:name"
     """
 
@@ -50,7 +50,7 @@ class Course:
         self.lesson = lesson
         self.history = History(lesson.seed, lesson.scenario)
         self.waiting = False
-        """Whether the reader has to go on."""
+        """Whether the lesson is waiting for the reader to continue."""
         self._reached: list[tuple[int, NodeId]] = []
         """For each moment: after how many events it was reached, and who "{who}" is."""
         self.check()
@@ -65,7 +65,7 @@ class Course:
 
     @property
     def text(self) -> str:
-        """The text of this moment. It stays the same when time goes on."""
+        """The text of this moment. It does not change as time passes."""
         who = next(who for moment, (_, who) in reversed(list(self._past)) if moment.text)
         return self.moment.text.format(who=who)
 
@@ -94,8 +94,8 @@ class Course:
         self.waiting = bool(moment.text)
         return [] if self.waiting else self._do(moment)
 
-    def go_on(self) -> list[Event]:
-        """Go on after a pause. Returns the events that follow at once."""
+    def resume(self) -> list[Event]:
+        """Resume after a pause, and return the events that follow immediately."""
         self.waiting = False
         return self._do(self.moment)
 
@@ -120,6 +120,6 @@ _ORDER: Final = (Role.LEADER, Role.CANDIDATE, Role.PRE_CANDIDATE, Role.FOLLOWER)
 
 
 def _find_first(world: World) -> NodeId:
-    """Return the leader of the newest term, or else who is nearest to that."""
+    """Return the leader of the newest term, or else the member closest to becoming it."""
     running = world.running()
     return min(running, key=lambda one: (_ORDER.index(running[one].role), -running[one].term))

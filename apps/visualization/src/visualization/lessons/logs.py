@@ -30,12 +30,12 @@ WRITE: Final = Lesson(
         Moment(
             both(leads("1", 2), settled),
             "S1 leads. The logs on the right already have two entries: who the members are, and "
-            "the empty one with which each leader begins. Go on to write the value x.",
+            "the empty one with which each leader begins. Continue to write the value x.",
             do=(Action("write", "1"),),
         ),
         Moment(
             has("2", "x"),
-            "The leader has added x to its log and sent it to all. The outlined entries are not "
+            "The leader has added x to its log and replicated it. The outlined entries are not "
             "committed yet: so far a single failure could lose them.",
             source="wraft.core.consensus.follower:on_append_entries",
         ),
@@ -62,7 +62,7 @@ OLD_TERM: Final = Lesson(
         Moment(start, do=(Action("timeout", "1"),)),
         Moment(
             both(leads("1", 2), settled),
-            "This is figure 8 of the Raft paper. S1 leads term 2. It takes the value x, but only "
+            "This is figure 8 of the Raft paper. S1 leads term 2. It accepts the value x, but only "
             "S2 gets it: the others are cut off.",
             do=(Action("split", "12"), Action("write", "1")),
         ),
@@ -73,7 +73,7 @@ OLD_TERM: Final = Lesson(
         ),
         Moment(
             leads("5", 3),
-            "S5 wins term 3 with the votes of S3 and S4, which do not have x either. It takes y, "
+            "S5 wins term 3 with the votes of S3 and S4, which do not have x either. It accepts y, "
             "and stops before anybody else has it.",
             do=(
                 Action("write", "5"),
@@ -94,7 +94,7 @@ OLD_TERM: Final = Lesson(
         Moment(
             replicated("x", 3),
             "x is on three of five members. That looks committed, but S1 does not count it: x is "
-            "of term 2, and S1 leads term 4. To see why, let S1 and S2 fail. What is committed "
+            "from term 2, and S1 leads term 4. To see why, let S1 and S2 fail. Anything committed "
             "must survive that.",
             do=(
                 Action("cut", "1"),
@@ -108,26 +108,26 @@ OLD_TERM: Final = Lesson(
         Moment(in_term("5", 4), do=(Action("timeout", "5"),)),
         Moment(
             leads("5", 5),
-            "S5 is back. Its last entry is of term 3, which is newer than x of term 2. So S3 and "
-            "S4 vote for it, although they have x and it has not.",
+            "S5 is back. Its last entry is from term 3, which is newer than x from term 2. So S3 "
+            "and S4 vote for it, although they have x and it does not.",
             source="wraft.core.consensus.log:Log.is_up_to_date",
         ),
         Moment(
             both(lacks("345", "x"), settled),
-            "S5 has replaced x by its own entries. What was on a majority is gone! But no promise "
+            "S5 has overwritten x with its own entries, although a majority had x! But no promise "
             "is broken, because nobody had said that x was committed. Let S1 and S2 return.",
             do=(Action("start", "1"), Action("start", "2")),
             source="wraft.core.consensus.follower:merge",
         ),
         Moment(
             both(lacks("12345", "x"), settled),
-            "So a leader commits only an entry of its own term, and with it all before. Had the "
+            "So a leader only commits entries of its own term, and earlier ones with them. Had the "
             "empty entry of term 4 reached a majority, S5 could not have won the election.",
             source=f"{_REPLICATION}:advance_commit",
         ),
     ),
     scenario=Scenario(
-        # One entry after the other, as in the figure. Otherwise a and the empty entry go together.
+        # One entry per message, as in the figure. Otherwise x and the empty entry arrive together.
         config=replace(CONFIG, max_append_entries=1, max_inflight_messages=1)
     ),
     seed=276,
@@ -141,14 +141,14 @@ MEMBERSHIP: Final = Lesson(
         Moment(both(leads("1", 2), settled), do=(Action("write", "1"),)),
         Moment(
             both(applied("3", "x"), settled),
-            "S1, S2 and S3 are a cluster of three. S4 and S5 run, but do not belong to it yet. Go "
-            "on to ask the leader to make them voters.",
+            "S1, S2 and S3 are a cluster of three. S4 and S5 are running, but are not members yet. "
+            "Continue to ask the leader to make them voters.",
             do=(Action("members", "12345"),),
         ),
         Moment(
             has("4", "x"),
-            "First they get the log without a vote. If they had a vote at once, a majority would "
-            "wait for members that have nothing yet.",
+            "First they receive the log without voting. If they became voters immediately, commits "
+            "could have to wait for members whose logs are still empty.",
             source="wraft.core.consensus.membership.changes:_advance_change",
         ),
         Moment(
@@ -160,7 +160,7 @@ MEMBERSHIP: Final = Lesson(
         ),
         Moment(
             both(voters("12345"), settled),
-            "Both majorities have agreed, and the five decide alone. Now the cluster survives the "
+            "Both majorities have agreed, so the change is complete. Now the cluster survives the "
             "failure of any two members.",
             source="wraft.core.consensus.configuration:Configuration.leave_joint",
         ),

@@ -21,43 +21,43 @@ if TYPE_CHECKING:
 _LINES = 30
 _FREE = (
     "Select a member in the circle, then stop it, cut it off or write to it. Tap a message to read "
-    "it, or to lose it. The address of this page keeps the whole history: send it to somebody, and "
-    "they see the same."
+    "it, or to drop it. This page's URL records the whole history, so anybody who opens it "
+    "sees the same events."
 )
 
 
 class Story:
-    """The sentences about what happened: the newest below the circle, the others in a list."""
+    """The event descriptions: the newest below the circle, the others in a list."""
 
     def __init__(self) -> None:
         self._list = find("story")
         self._told: list[tuple[int, Happening]] = []
 
     def add(self, count: int, happening: Happening) -> None:
-        """Add a sentence about event number `count`."""
+        """Add the description of event number `count`."""
         if self._told:
-            self._list.prepend(make("li", "", *_sentence(self._told[-1][1])))
+            self._list.prepend(make("li", "", *_description(self._told[-1][1])))
         self._told.append((count, happening))
         if len(self._told) > _LINES:
             self._told.pop(0)
             self._list.lastElementChild.remove()
-        find("now").replaceChildren(*_sentence(happening))
+        find("now").replaceChildren(*_description(happening))
 
     def rewind(self, count: int) -> None:
-        """Remove what is about later events."""
+        """Remove the descriptions of later events."""
         while self._told and self._told[-1][0] > count:
             self._told.pop()
             if self._told:
                 self._list.firstElementChild.remove()
-        find("now").replaceChildren(*(_sentence(self._told[-1][1]) if self._told else ()))
+        find("now").replaceChildren(*(_description(self._told[-1][1]) if self._told else ()))
 
     def clear(self) -> None:
         """Remove everything."""
         self.rewind(-1)
 
 
-def _sentence(happening: Happening) -> "list[JsElement | str]":
-    """Write a sentence, with a button for the code that decides it."""
+def _description(happening: Happening) -> "list[JsElement | str]":
+    """Render a description, with a button that shows the code behind the event."""
     if not happening.source:
         return [happening.text]
     button = make("button", "", "code", type="button", title=happening.source)
@@ -102,7 +102,7 @@ def draw_member(world: World, member: NodeId) -> None:
     if raft is None:
         state = "Stopped. Its storage keeps its term, its vote and its log."
     elif not belongs(world, member):
-        state = "Runs, but belongs to no cluster yet."
+        state = "Running, but not part of a cluster yet."
     else:
         vote = name(raft.voted_for) if raft.voted_for else "nobody"
         leader = name(raft.leader) if raft.leader else "nobody"
@@ -134,8 +134,8 @@ def draw_lesson(course: Course | None, *, playing: bool) -> None:
                 button.parentElement.scrollLeft = button.offsetLeft - 60
         else:
             button.removeAttribute("aria-current")
-    go_on, code = find("go-on"), find("lesson-code")
-    go_on.hidden = course is None
+    resume, code = find("resume"), find("lesson-code")
+    resume.hidden = course is None
     code.hidden = course is None or not course.moment.source
     if course is None:
         _write("lesson-title", "Try it yourself")
@@ -147,13 +147,13 @@ def draw_lesson(course: Course | None, *, playing: bool) -> None:
     _write("lesson-text", course.text)
     _write("lesson-place", f"{place} of {count}")
     code.dataset.source = course.moment.source
-    # It stays while the lesson plays: a keyboard's focus would be lost with it.
-    on = "Next lesson" if course.finished else "Go on"
-    go_on.textContent = "Playing …" if playing else on
+    # The button stays while the lesson plays, because removing it would lose the keyboard focus.
+    on = "Next lesson" if course.finished else "Continue"
+    resume.textContent = "Playing …" if playing else on
 
 
 def _write(element_id: str, text: str) -> None:
-    """Set a text only if it is new: screen readers read it again otherwise."""
+    """Set a text only if it has changed, or screen readers would announce it again."""
     element = find(element_id)
     if element.textContent != text:
         element.textContent = text

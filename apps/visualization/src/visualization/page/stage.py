@@ -51,7 +51,7 @@ class Stage:
                 find(f"link-{one}{other}").setAttribute("class", "cut" if cut else "")
 
     def move(self, world: World) -> None:
-        """Draw what moves all the time."""
+        """Draw the animated parts: timers and messages."""
         for member, arc in self._timers.items():
             left = circle.timer(world.raft(member), world.now)
             arc.setAttribute("stroke-dashoffset", f"{1 - left:.3f}")

@@ -1,4 +1,4 @@
-"""The page: its buttons, its keys, and its pictures in time."""
+"""The page: its buttons, keyboard shortcuts and animation loop."""
 
 from functools import partial
 from random import Random
@@ -25,9 +25,9 @@ if TYPE_CHECKING:
     from wraft.web.elements import JsEvent
 
 _LONGEST_FRAME = 0.1
-"""Seconds. After a longer pause, as in a hidden window, the history goes on where it was."""
+"""Seconds. After a longer pause, as in a hidden window, the history resumes where it was."""
 _STILL = 1.5
-"""Seconds between two pictures for people who want no motion."""
+"""Seconds between frames for users who prefer reduced motion."""
 
 
 class Page:
@@ -44,7 +44,7 @@ class Page:
         self._requested = False
         """Whether the browser will call `_frame`."""
         self._last = 0.0
-        """The time of the last picture, in seconds."""
+        """The time of the last frame, in seconds."""
         self._logs = ""
         self._still = matchMedia("(prefers-reduced-motion: reduce)")
         self._on_frame = create_proxy(self._frame)
@@ -56,7 +56,7 @@ class Page:
             "play": self._toggle,
             "step": self._step,
             "back": self._back,
-            "go-on": self._go_on,
+            "resume": self._resume,
             "split": self._split,
             "new": lambda: self._open(_new_history()),
             "lose": self._lose,
@@ -105,7 +105,7 @@ class Page:
     def _toggle(self) -> None:
         playing = not self._playing
         if playing:
-            self._tell(one for one in self._player.go_on() if one[1].major)
+            self._tell(one for one in self._player.resume() if one[1].major)
         self._play(playing=playing)
         self._draw()
 
@@ -149,7 +149,7 @@ class Page:
         self._story.rewind(self._player.back())
         self._draw()
 
-    def _go_on(self) -> None:
+    def _resume(self) -> None:
         course = self._player.course
         if course is not None and course.finished and not self._playing:
             names = [*LESSONS, ""]
@@ -208,7 +208,7 @@ class Page:
         elif event.key == "ArrowLeft":
             self._back()
 
-    # --- pictures -------------------------------------------------------------------------------
+    # --- drawing --------------------------------------------------------------------------------
 
     def _tell(self, told: "Iterable[Told]") -> None:
         for count, happening in told:

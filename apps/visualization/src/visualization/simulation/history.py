@@ -1,4 +1,4 @@
-"""A history that can be repeated: a seed and the actions of a person, each at its time."""
+"""A replayable history: a seed and the user's timestamped actions."""
 
 from collections.abc import Sequence
 from math import ceil, inf
@@ -10,7 +10,7 @@ from visualization.simulation.world import Event, Scenario, World
 class History:
     """Runs a `World`, and can go back to any earlier event.
 
-    `world` is another object after `rewind`.
+    `world` is replaced by `rewind`.
     """
 
     def __init__(
@@ -43,7 +43,7 @@ class History:
     def act(self, action: Action) -> list[Event]:
         """Do something now. Actions that were still to come are forgotten.
 
-        Returns what has happened: time goes on by less than `TICK`.
+        Returns the resulting events. Time advances by less than `TICK`.
         """
         tick = ceil(self.world.now / TICK - 1e-6)
         self.actions[self._done :] = [Timed(tick, action)]

@@ -1,4 +1,4 @@
-"""The network between the members: each message takes its time, or gets lost on the way."""
+"""The network between the members: each message is delayed, and may be lost."""
 
 from collections.abc import Iterable
 from random import Random
@@ -16,7 +16,7 @@ SLOWER: Final = 5
 
 
 class Flight(Struct):
-    """A message on its way."""
+    """A message in flight."""
 
     number: int
     sender: NodeId
@@ -32,7 +32,7 @@ class Flight(Struct):
         return self.arrives if self.lost_at is None else self.lost_at
 
     def progress(self, now: float) -> float:
-        """Return how much of the way lies behind it, from 0 to 1."""
+        """Return how far it has travelled, from 0 to 1."""
         return min(max((now - self.sent) / (self.arrives - self.sent), 0.0), 1.0)
 
 
@@ -86,7 +86,7 @@ class Network:
         return flight
 
     def cut(self, now: float) -> None:
-        """Lose the messages whose way has just been cut."""
+        """Drop the messages whose link has just been cut."""
         for flight in self.flights:
             if flight.lost_at is None and not self.connects(flight.sender, flight.receiver):
                 flight.lost_at = now

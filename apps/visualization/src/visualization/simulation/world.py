@@ -25,7 +25,7 @@ from wraft.testing.scripts.member import ScriptedMember
 MEMBERS: Final = ("1", "2", "3", "4", "5")
 
 VALUES: Final = "xyzuvwabcdefghijklmnopqrst"
-"""What is written, one after the other. In a sentence, "x" reads better than "a"."""
+"""The values that are written, in order. In prose, "x" reads better than "a"."""
 
 CONFIG: Final = Config(
     heartbeat_interval=0.06,
@@ -36,7 +36,7 @@ CONFIG: Final = Config(
     replacement_timeout=1e9,
     learner_timeout=1e9,
 )
-"""The election timeout is that of the paper (9.3). The leader changes no members by itself.
+"""The election timeout is that of the paper (9.3). Automatic membership changes are off.
 A stopped member knows what was committed."""
 
 

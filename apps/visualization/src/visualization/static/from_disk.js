@@ -1,5 +1,5 @@
-// Lets the page run when it is opened from disk. There browsers load no modules and fetch no files,
-// only scripts like this one. So each file is also in a script, which calls addFile.
+// Lets the page run when it is opened from disk, where browsers block modules and `fetch` but allow
+// classic scripts like this one. Each file is therefore also wrapped in a script that calls addFile.
 {
   const files = new Map();
   const waiting = [];

@@ -7,7 +7,7 @@ try {
   python.pyimport("visualization.page.start").start();
 } catch (error) {
   console.error(error);
-  const button = document.querySelector("#go-on");
+  const button = document.querySelector("#resume");
   button.textContent = "Reload the page";
   button.disabled = false;
   button.onclick = () => location.reload();

@@ -1,4 +1,4 @@
-"""What a person does to the cluster."""
+"""Describes the user's actions on the cluster."""
 
 from collections.abc import Callable, Mapping
 from typing import Final
@@ -10,11 +10,11 @@ from wraft.core.types import Role
 
 _TEXTS: Final = {
     "stop": "{0} stops. Its storage keeps its term, its vote and its log.",
-    "start": "{0} starts again, as a follower, with what its storage has.",
+    "start": "{0} restarts as a follower, from its stored state.",
     "cut": "{0} is cut off: no message reaches it or leaves it.",
     "join": "{0} is connected again.",
-    "slow": "The messages of {0} now take five times as long.",
-    "fast": "The messages of {0} are as fast as before.",
+    "slow": "{0}'s messages now take five times as long.",
+    "fast": "{0}'s messages are back to normal speed.",
     "heal": "All members are connected again.",
     "lose": "A message gets lost.",
 }
@@ -29,7 +29,7 @@ def describe(event: Event, action: Action) -> Happening:
 
 
 def _on_timeout(event: Event, _: Action) -> Happening:
-    text = f"The election timeout of {name(event.member)} ends now. "
+    text = f"The election timeout of {name(event.member)} expires now. "
     text += "It asks the others whether they would vote for it."
     return Happening(text, "wraft.core.consensus.election:on_election_timeout")
 
@@ -46,13 +46,13 @@ def _on_write(event: Event, _: Action) -> Happening:
     me, after = name(event.member), event.after
     if after.role is Role.LEADER:
         last = after.log[-1]
-        text = f"The leader {me} takes {last.data.decode()} as entry {last.index} of its log, and "
+        text = f"The leader {me} adds {last.data.decode()} as entry {last.index} of its log, and "
         return Happening(
             f"{text}sends it to the others.", "wraft.core.consensus.leader:on_proposals"
         )
     source = "wraft.core.consensus.follower:forward_proposals"
     if after.leader is None:
-        return Happening(f"{me} knows no leader, so it cannot take a new value.", source)
+        return Happening(f"{me} knows of no leader, so it cannot accept a new value.", source)
     return Happening(f"{me} passes the new value on to its leader {name(after.leader)}.", source)
 
 

@@ -11,11 +11,11 @@ _ELECTION = "wraft.core.consensus.election"
 
 
 def on_timer(event: MemberStep) -> Iterator[Happening]:
-    """Describe what a member does because its election timeout has ended."""
+    """Describe what a member does because its election timeout has expired."""
     me, before, source = name(event.member), event.before, f"{_ELECTION}:campaign"
     if before.role is Role.FOLLOWER:
         yield Happening(
-            f"{me} has heard no leader for its whole election timeout. "
+            f"{me} has not heard from a leader for its whole election timeout. "
             "It asks the others whether they would vote for it.",
             source,
         )
@@ -23,7 +23,7 @@ def on_timer(event: MemberStep) -> Iterator[Happening]:
         yield Happening(f"{me} has too few answers. It asks again.", source)
     else:
         yield Happening(
-            f"{me} got no majority in term {before.term} before its timeout ended. "
+            f"{me} got no majority in term {before.term} before its timeout expired. "
             "It starts a new attempt.",
             source,
         )
@@ -35,12 +35,12 @@ def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Itera
     replies = [sent for sent in event.sent if isinstance(sent, VoteReply)]
     source = f"{_ELECTION}:on_request_vote"
     if not replies:
-        leader = "It leads itself" if before.role is Role.LEADER else "It still hears a leader"
+        leader = "It is the leader" if before.role is Role.LEADER else "It still has a leader"
         text = f"{me} ignores {candidate}. {leader}, so there is no need for an election."
         yield Happening(text, "wraft.core.consensus.raft:_accept_term")
     elif replies[0].granted and message.pre:
-        text = f"{me} would vote for {candidate}: it hears no leader either, and {candidate}'s "
-        yield Happening(f"{text}log has all that its own has.", source, major=False)
+        text = f"{me} would vote for {candidate}: it has no leader either, and {candidate}'s "
+        yield Happening(f"{text}log is up to date.", source, major=False)
     elif replies[0].granted:
         text = f"{me} votes for {candidate} in term {after.term}, and for nobody else in that term."
         yield Happening(text, source, major=False)

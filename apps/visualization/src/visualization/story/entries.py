@@ -18,8 +18,10 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
     me, leader, before, after = name(event.member), name(sender), event.before, event.after
     source = f"{_FOLLOWER}:on_append_entries"
     if message.term < after.term:
-        text = f"{me} refuses {leader}, which still believes to lead term {message.term}. "
-        yield Happening(f"{text}It answers that there is term {after.term}.", f"{_FOLLOWER}:refuse")
+        text = f"{me} refuses {leader}, which still believes it leads term {message.term}. "
+        yield Happening(
+            f"{text}It replies with the newer term {after.term}.", f"{_FOLLOWER}:refuse"
+        )
         return
     if before.role is not Role.FOLLOWER:
         yield Happening(
@@ -28,7 +30,7 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
         )
     if any(isinstance(sent, AppendReply) and not sent.accepted for sent in event.sent):
         text = f"{me} refuses: its log does not match {leader}'s at entry {message.prev_log_index}."
-        yield Happening(f"{text} {leader} will go back to where it does.", f"{_FOLLOWER}:refuse")
+        yield Happening(f"{text} {leader} will go back to where they match.", f"{_FOLLOWER}:refuse")
         return
     removed = [one for one in before.log if one not in after.log]
     if removed:
@@ -38,12 +40,10 @@ def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iter
     if added:
         yield Happening(f"{me} adds {_listed(added)}.", source, major=False)
     if after.commit_index > before.commit_index:
-        text = (
-            f"{me} learns that all up to entry {after.commit_index} is committed, and applies it."
-        )
+        text = f"{me} learns that entry {after.commit_index} is committed, and applies its log."
         yield Happening(text, source, major=False)
     elif not added:
-        text = f"{me} hears its leader {leader}, and restarts its election timer."
+        text = f"{me} hears from its leader {leader}, and restarts its election timer."
         yield Happening(text, f"{_FOLLOWER}:follow_leader", major=False)
 
 
@@ -65,11 +65,13 @@ def on_reply(
     index = int(quorum_value(raft.configuration, reached.__getitem__))
     if index > after.commit_index and message.accepted and message.match_index == index:
         term = raft.log.term_at(index)
-        text = f"{names(_holders(raft, index))} have entry {index}: a majority. But it is of term "
+        text = (
+            f"{names(_holders(raft, index))} have entry {index}: a majority. But it is from term "
+        )
         text += f"{term}, and {me} leads term {raft.term}. Replicas alone do not commit it."
         yield Happening(text, source)
     elif message.accepted:
-        text = f"{me} now knows that {follower} has all up to entry {message.match_index}."
+        text = f"{me} now knows that {follower} has the log up to entry {message.match_index}."
         yield Happening(text, f"{_REPLICATION}:on_append_reply", major=False)
     else:
         text = f"{me} goes back in its log for {follower}, and sends what is missing."

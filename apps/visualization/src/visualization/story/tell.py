@@ -42,7 +42,7 @@ def _describe_loss(flight: Flight) -> Happening:
     sender, receiver = name(flight.sender), name(flight.receiver)
     if flight.lost_at is None:
         return Happening(
-            f"{receiver} is stopped. The message of {sender} gets lost.", "", major=False
+            f"{receiver} is stopped. The message from {sender} gets lost.", "", major=False
         )
     return Happening(f"The message from {sender} to {receiver} gets lost.", "", major=False)
 
@@ -52,9 +52,9 @@ def _on_timer(event: MemberStep) -> Iterator[Happening]:
     if after.role is Role.PRE_CANDIDATE:
         yield from elections.on_timer(event)
     elif before.role is Role.LEADER and after.role is not Role.LEADER:
-        text = f"{me} has not heard a majority for an election timeout, so it steps down: "
+        text = f"{me} has not heard from a majority for an election timeout, so it steps down: "
         yield Happening(
-            f"{text}it could commit nothing.", "wraft.core.consensus.leader:_hears_quorum"
+            f"{text}it cannot commit anything.", "wraft.core.consensus.leader:_hears_quorum"
         )
     elif after.role is Role.LEADER and event.sent:
         text = f"{me} tells the others that it still leads, and what is committed."
@@ -80,7 +80,7 @@ def _on_message(
         text = f"{me} gets a new value from {name(sender)}, and adds it to its log."
         yield Happening(text, "wraft.core.consensus.leader:on_forward")
     elif isinstance(message, TimeoutNow):
-        text = f"{name(sender)} wants {me} to lead, so {me} starts an election at once."
+        text = f"{name(sender)} wants {me} to lead, so {me} starts an election immediately."
         yield Happening(text, "wraft.core.consensus.election:on_timeout_now")
     else:
         text = f"{me} gets a message from {name(sender)}: {describe(message)}."
@@ -88,7 +88,7 @@ def _on_message(
 
 
 def _on_configuration(event: MemberStep) -> Iterator[Happening]:
-    """Describe a change of the members by their leader."""
+    """Describe a membership change made by the leader."""
     before, after = event.before, event.after
     new = after.configuration
     if new == before.configuration or after.role is not Role.LEADER:
@@ -99,7 +99,7 @@ def _on_configuration(event: MemberStep) -> Iterator[Happening]:
         text += f"of {names(new.outgoing)}, and one of {names(new.voters)}."
     elif before.configuration.is_joint:
         text = f"Both majorities have the joint configuration, so {me} ends it. "
-        text += f"From now on {names(new.voters)} decide."
+        text += f"From now on {names(new.voters)} are the voters."
     elif new.learners:
         text = f"{names(new.learners)} first get the log without a vote (learners). "
         text += "So no majority has to wait for them."

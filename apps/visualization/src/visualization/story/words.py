@@ -18,7 +18,7 @@ from wraft.core.wire.messages import (
 
 
 class Happening(Struct, frozen=True):
-    """A sentence about an event."""
+    """The description of an event."""
 
     text: str
     source: str
@@ -102,17 +102,15 @@ def describe(message: Message) -> str:
         return _describe_entries(message)
     if isinstance(message, AppendReply):
         if message.accepted:
-            return f"My log is like yours up to entry {message.match_index}."
-        return (
-            f"I cannot take this. My term is {message.term}. Try after entry {message.hint_index}."
-        )
+            return f"My log matches yours up to entry {message.match_index}."
+        return f"Rejected. My term is {message.term}. Try after entry {message.hint_index}."
     if isinstance(message, TimeoutNow):
         return "Start an election now: I want you to lead."
     return type(message).__name__
 
 
 def _describe_entries(message: AppendEntries) -> str:
-    committed = f"All up to entry {message.commit_index} is committed."
+    committed = f"Everything up to entry {message.commit_index} is committed."
     if not message.entries:
         return f"I lead term {message.term}. {committed}"
     before = f"after entry {message.prev_log_index} of term {message.prev_log_term}"

@@ -63,7 +63,7 @@ def _advice_without_majority(status: Status) -> str:
 def check_cluster(report: Report) -> Finding:
     """Check whether the cluster is complete and can tolerate a failure."""
     status = report.status
-    level, sentence = describe_fault_tolerance(status)
+    level, summary = describe_fault_tolerance(status)
     if status.other_clusters:
         return _describe_other_clusters(status)
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
@@ -89,7 +89,7 @@ def check_cluster(report: Report) -> Finding:
         advice = "Start the other members. If there has never been a cluster, run `wraft init`."
     else:
         advice = "Start the other members."
-    return Finding("cluster", sentence, advice)
+    return Finding("cluster", summary, advice)
 
 
 def _describe_other_clusters(status: Status) -> Finding:

@@ -153,7 +153,7 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
     if status.node_id in newest:
         advice = "No device that is here has a newer copy than this one."
     else:
-        advice = f"Device {_names(newest)} has a newer copy: go on there instead."
+        advice = f"Device {_names(newest)} has a newer copy: continue there instead."
     if status.stuck_entry:
         why = f"This page cannot carry out change number {status.stuck_entry}, so all others wait."
         wait = "Reload the page first: a newer version may be able to. Otherwise drop the change."
@@ -198,21 +198,21 @@ def new_cluster_question(status: Status) -> Question:
     if status.keepers:
         return _RESTORE
     others = {*status.voters, *status.outgoing, *status.learners} - {status.node_id}
-    lines = ["This device goes on alone with its copy. Others can then join it by the same link."]
+    lines = ["This device continues alone with its copy. Others can join it with the same link."]
     if others:
         lines.append(
             f"Left out: {_names(others)}. If they come back, they keep their own copies, and the "
-            "page offers them to continue with this one."
+            "page invites them to switch to this one."
         )
     lines += _losses(status)
     lines.append(
-        "Do this on one device only, and only if the others are gone for good. If enough of them "
-        "come back, everything continues by itself, and nothing is lost."
+        "Do this on one device only, and only if the others will never return. If enough of them "
+        "come back, everything resumes automatically, and nothing is lost."
     )
     return Question(
-        "Go on with this device's copy?",
+        "Continue with this device's copy?",
         tuple(lines),
-        confirm="Go on with this copy",
+        confirm="Continue with this copy",
         cancel="Wait for the others",
     )
 
@@ -222,11 +222,11 @@ def _skip_question(status: Status) -> Question:
         title, confirm = "Use the data as this page reads it?", "Use it anyway"
         effect = "Items may be missing or different, and deleted ones may be back. This is final."
     else:
-        title, confirm = "Go on without this change?", "Drop the change"
+        title, confirm = "Continue without this change?", "Drop the change"
         effect = f"Change number {status.stuck_entry} is dropped, with any that were sent with it."
     lines = (
         effect,
-        "The other devices ask to join this one again, and then send the changes that wait there.",
+        "The other devices ask to join this one again, and then send their pending changes.",
         *_losses(status),
         "Do this on one device only.",
     )
@@ -255,18 +255,18 @@ def _why(status: Status) -> str:
 def _wait(status: Status) -> str:
     if status.keepers:
         return (
-            "If it is only out of reach, wait: everything continues by itself. If its copy is "
-            "gone, go on with the device that was used last."
+            "If it is only out of reach, wait: everything resumes automatically. If its copy is "
+            "gone, continue with the device that was used last."
         )
     missing = _missing_voters(status)
     if not missing:
-        return "None is missing, so waiting does not help: choose a device that goes on."
+        return "None is missing, so waiting does not help: choose a device to continue with."
     return (
         f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
-        "everything continues by itself, and nothing is lost."
+        "everything resumes automatically, and nothing is lost."
         + (_CLEARED if any(not is_member(status, peer) for peer in status.connected) else "")
         + " If they have made a new link, ask for it."
-        + " If they are gone for good, choose a device that goes on."
+        + " If they will never return, choose a device to continue with."
     )
 
 
@@ -274,7 +274,7 @@ def _losses(status: Status) -> list[str]:
     """Describe the changes that may be lost, and the uncommitted ones that may take effect."""
     own = (status.last_log_term, status.last_log_index)
     lines = [
-        f"Device {peer} has a newer copy. What only it has is lost."
+        f"Device {peer} has a newer copy. Changes that only it has will be lost."
         for peer, log in sorted(status.log_summaries.items())
         if (log.last_log_term, log.last_log_index) > own and is_member(status, peer)
     ]
@@ -286,7 +286,7 @@ def _losses(status: Status) -> list[str]:
         )
     if status.last_log_index > status.commit_index:
         lines.append(
-            "The last changes on this device were perhaps never saved, and will count as saved: "
+            "The last changes on this device may never have been saved, but will count as saved: "
             f"numbers {status.commit_index + 1} to {status.last_log_index}."
         )
     return lines

@@ -151,8 +151,8 @@ def _replacements(status: Status) -> list[str]:
 def member_question(action: MemberAction, status: Status) -> Question:
     """Return the dialog that explains the action."""
     forever = (
-        f"{action.member} is removed for good. If it comes back, it says so, and keeps its copy to "
-        "read. It can join again as a new device."
+        f"{action.member} is removed permanently. If it comes back, it shows a notice and keeps a "
+        "read-only copy. It can join again as a new device."
     )
     if action.kind == "replace":
         return Question(

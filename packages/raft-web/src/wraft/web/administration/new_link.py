@@ -53,7 +53,7 @@ _RETRY_INTERVAL: Final = 20.0
 _MADE: Final = "This is the new link. Use “Invite” to send it to everybody who should stay."
 _NO_MAJORITY: Final = (
     "Nothing was changed: too few devices are here, or the server does not answer. Wait for them. "
-    "If they are gone for good, first go on with this device's copy, in the menu."
+    "If they will never return, first continue with this device's copy, from the menu."
 )
 _SERVER_WAITS: Final = "The server has not followed the new link yet. Keep this page open."
 
@@ -202,12 +202,12 @@ class NewLink:
             h.h2("Make a new link?", id="raft-new-link"),
             h.p(
                 "This shuts out people who should not have the link. The old one then shows "
-                "nothing newer, and neither does its link to view. People keep what they have "
+                "nothing newer, and neither does its view-only link. People keep what they have "
                 "seen so far."
             ),
             h.p("Only this device gets the new link. Send it to everybody who should stay."),
             h.p("Keep this page open until it shows the new link.", class_="quiet"),
-            line("new-link-problem", self._dialog, "problem", "alert"),
+            line("new-link-error", self._dialog, "problem", "alert"),
             h.p(
                 button(label, "make-link", self._on_make, "danger"),
                 button("Keep this link", "close-new-link", self._close_dialog, "", autofocus=True),

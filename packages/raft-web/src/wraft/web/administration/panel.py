@@ -49,14 +49,14 @@ _RESTORED: Final = (
     "changes are sent, and this device keeps its own version in case anything is missing."
 )
 _SPLIT: Final = (
-    "There are two versions of this {noun}: some devices went on without the others. Decide which "
-    "one to keep, and switch on the devices that have the other."
+    "There are two versions of this {noun}: some devices continued without the others. Decide "
+    "which one to keep, then switch over the devices that have the other."
 )
 _REJOIN: Final = Question(
     "Delete this device's copy?",
     (
-        "You get a new copy when another device is here. Your changes that wait are sent then.",
-        "What only this copy has is lost for good. You can first save it as a file, in the menu.",
+        "You get a new copy when another device is here. Your pending changes are sent then.",
+        "Anything only in this copy is lost permanently. You can save a file first, from the menu.",
     ),
     confirm="Delete and join",
     cancel="Keep the copy",
@@ -150,11 +150,11 @@ class AdministrationPanel:
             options = button("Use it anyway…", "stuck-options", self.ask_to_force)
             lost = banner("stuck", "If the app will not be corrected:", options)
         elif self.majority.asks and status.stuck_entry:
-            options = button("Go on without it…", "stuck-options", self._show_offer)
+            options = button("Continue without it…", "stuck-options", self._show_offer)
             lost = banner("stuck", "If reloading does not help, you can drop that change.", options)
         elif self.majority.asks:
             options = button(
-                "Are the others gone for good?", "new-cluster-options", self._show_offer
+                "Are the others not coming back?", "new-cluster-options", self._show_offer
             )
             lost = banner("lost", None, options, kind="calm")
         split = bool(status.other_clusters) and banner(
@@ -209,9 +209,9 @@ class AdministrationPanel:
 
     def _offer(self, status: Status) -> h.Element:
         is_stuck, is_requested = status.stuck_entry > 0, self._offer_requests > 0
-        title = "If a change blocks all others" if is_stuck else "If the others are gone for good"
+        title = "If a change blocks all others" if is_stuck else "If the others never return"
         force = button(
-            "Go on with this device's copy", "force-new-cluster", self.ask_to_force, "danger"
+            "Continue with this device's copy", "force-new-cluster", self.ask_to_force, "danger"
         )
         return h.details(
             h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
@@ -263,7 +263,7 @@ class AdministrationPanel:
 
     def _ask_to_change(self, action: MemberAction) -> None:
         if self._in_flight is not None:
-            self._note("Another change is under way. Try again in a moment.")
+            self._note("Another change is in progress. Try again in a moment.")
             return
         question = member_question(action, self._node.status())
         self._ask(question, lambda: self._document.spawn(self._change_member(action)))

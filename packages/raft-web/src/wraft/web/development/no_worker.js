@@ -1,4 +1,4 @@
-// Replaces the service worker of a built site, which would go on showing that site.
+// Replaces the service worker of a built site, which would keep showing that site.
 async function leave() {
   for (const name of await caches.keys()) await caches.delete(name);
   await registration.unregister();

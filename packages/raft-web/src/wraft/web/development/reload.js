@@ -62,7 +62,7 @@
     const places = [...text.matchAll(/File "([^"]+)", line (\d+).*\n(?: {4}(.*))?/g)].map(
       ([, file, line, code]) => ({ file: file.replace(/^.*\/site-packages\//, ""), line, code }),
     );
-    // A line of a library would not tell the author what to change: the traceback has those.
+    // Skip library frames, which do not tell the author what to change. The traceback has them.
     const last = places.findLast(({ file }) => own.includes(file.split("/")[0]));
     const message = text.trim().split("\n").findLast((line) => /^\w/.test(line));
     const details = document.createElement("details");
@@ -99,7 +99,7 @@
   // --- changes of the sources -------------------------------------------------------------------
 
   let styles;
-  let problem = false;
+  let showsError = false;
   new EventSource("../dev/events").onmessage = ({ data }) => {
     const now = JSON.parse(data);
     if (now.error) {
@@ -112,8 +112,8 @@
         link.href = `${link.href.split("?")[0]}?${now.styles}`;
       }
     }
-    if (problem && !now.error) box.remove();
-    problem = Boolean(now.error);
+    if (showsError && !now.error) box.remove();
+    showsError = Boolean(now.error);
     styles = now.styles;
   };
 

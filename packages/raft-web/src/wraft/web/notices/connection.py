@@ -68,7 +68,7 @@ class ConnectionFailures:
         if introducer == "lost":
             return (
                 "The meeting server, which connects the devices, cannot be reached. Check your "
-                "internet connection. This page tries again by itself."
+                "internet connection. This page retries automatically."
             )
         return UNREACHABLE if self._unreachable else ""
 

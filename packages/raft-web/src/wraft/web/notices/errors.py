@@ -19,7 +19,7 @@ _FULL: Final = "This browser's storage for this site is full."
 _FREE: Final = "Delete what you do not need here, then try again. What was saved is still there."
 _NEWER: Final = "A newer version of this page stored this {noun}."
 _UPDATE: Final = "Try again to get that version. Nothing is lost."
-_RETRY: Final = "Solve that problem, then try again."
+_RETRY: Final = "Fix that, then try again."
 
 
 class ErrorScreen(NamedTuple):
@@ -54,7 +54,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     (errors.StorageError, "{error}.", _RETRY),
     (
         errors.OperationRefused,
-        "It is not possible to go on with this device's copy.",
+        "It is not possible to continue with this device's copy.",
         "Nothing was changed.",
     ),
     (

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 _CLONED: Final = "a copy of it was used in another place"
 _DIVERGED: Final = (
-    "The server has lost changes that this device has, and the others went on without them. To "
+    "The server has lost changes that this device has, and the others continued without them. To "
     "keep them, save this version as a file, in the menu. Then delete the copy in this browser, "
     "and open the link again."
 )
@@ -321,7 +321,7 @@ def stopped_notice(status: Status) -> str:
         return _DIVERGED
     why = _CLONED if status.stopped_by(Superseded) else status.error.rstrip(".")
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
-    advice = "" if "reload" in why.lower() else " Reload the page to go on."
+    advice = "" if "reload" in why.lower() else " Reload the page to continue."
     return f"This device has stopped: {why}.{others}{advice}"
 
 

@@ -123,7 +123,7 @@ class Guest:
             elif ending is Ending.MOVED:
                 self._end(moved_screen(noun).message)
             else:
-                self._end("This device has stopped. Reload the page to go on.")
+                self._end("This device has stopped. Reload the page to continue.")
         except Exception as error:  # noqa: BLE001  (`join` raises it, or the user learns of it)
             if self._shown.done():
                 self._end(error_screen(error, noun).message)
@@ -337,7 +337,7 @@ def _invitation_in_address() -> str | None:
         raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")
     fragment = parse_fragment(repaired or "")
     if fragment.view_key is not None:
-        raise CannotJoin("This page cannot open a link to view. Ask for the link to edit.")
+        raise CannotJoin("This page cannot open a view-only link. Ask for an edit link.")
     return fragment.key
 
 

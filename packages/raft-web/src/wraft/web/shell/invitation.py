@@ -72,7 +72,7 @@ class Invitation:
             document.spawn(self._offer_view_link(platform))
 
     async def _offer_view_link(self, platform: Platform) -> None:
-        with suppress(Unsupported):  # An old browser still has the link to edit.
+        with suppress(Unsupported):  # An old browser still has the edit link.
             view_key = await view_key_of(self._key, platform)
             self._urls["view"] = own_link(self._document.address, str(view_key)).url
             self._document.redraw()
@@ -134,7 +134,7 @@ class Invitation:
         labels = [
             h.label(
                 radio(value=kind, checked=kind == self._kind, data_testid=f"link-to-{kind}"),
-                f" Link to {kind}",
+                " Edit link" if kind == "edit" else " View-only link",
             )
             for kind in self._urls
         ]
@@ -154,7 +154,7 @@ class Invitation:
                 if self._keeping
                 else "This site has none."
             )
-            text = f"A link to view needs a server that stores the {noun}. {how}"
+            text = f"A view-only link needs a server that stores the {noun}. {how}"
             return h.p(text, class_="together", data_testid="view-needs-keeper")
         allows = h.p(
             f"Everybody who has this link can read and change the {noun}. Send it only to people "
@@ -174,7 +174,7 @@ class Invitation:
         is_local = _LOCAL.match(urlsplit(url).netloc) is not None
         return (
             is_local and h.p("Only this computer can open it, because the site runs here."),
-            line("invite-problem", error, "problem", "status"),
+            line("invite-error", error, "problem", "status"),
             h.div(
                 h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
                 self._copy_button("copy-link", url, "copy primary", autofocus=True),
@@ -438,13 +438,13 @@ class Keeping:
         return (
             may_choose and choices,
             line("keeping-state", state, "quiet", "status"),
-            line("keeping-problem", self._failure, "problem", "alert"),
+            line("keeping-error", self._failure, "problem", "alert"),
         )
 
     def _expiry(self) -> str:
         keepers = self._transport.keepers
         days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
-        unused = f"if nobody opens the link to edit for {days} days"
+        unused = f"if nobody opens the edit link for {days} days"
         return f"The server deletes its copy of the {self._noun} {unused}." if days else ""
 
     def lacks_copy(self) -> bool:
@@ -490,7 +490,7 @@ class Keeping:
         lines = (
             f"The {self._noun} stays on this device.",
             "The others get changes again when they open it while this device is here.",
-            "From then on, people must be here at the same time, and links to view stop working.",
+            "From then on, people must be here at the same time, and view-only links stop working.",
             "Browsers that cannot connect to others directly lose access.",
         )
         self._document.dialog.ask(

@@ -334,7 +334,7 @@ class MemberDisplay:
         waits = status.leader is None and status.error is None
         why = h.a("Why?", href="../check/", target="_blank", data_testid="why")
         connection = h.div(
-            h.span(error if waits else "", role="status", data_testid="connection-problem"),
+            h.span(error if waits else "", role="status", data_testid="connection-error"),
             not self.document.is_offline() and (" ", why),
             class_="banner",
             hidden=not (waits and error),
@@ -359,7 +359,7 @@ class MemberDisplay:
     def _keeper_banner(self, status: Status, keeping: Keeping) -> h.Child:
         if not (notice := keeping.notice(status)):
             return None
-        text = h.span(notice, role="status", data_testid="keeper-problem")
+        text = h.span(notice, role="status", data_testid="keeper-error")
         restore = button("Restore it…", "copy-gone", self.panel.ask_to_force, "plain primary")
         return banner(
             "keeper", text, keeping.is_gone(status) and self.panel.majority.offers and restore
@@ -368,7 +368,7 @@ class MemberDisplay:
     def _line(self, status: Status) -> h.Element:
         level, message, advice = self._saving = self._describe_saving(status)
         text = h.span(
-            h.span(message, data_testid="saving-sentence"),
+            h.span(message, data_testid="saving-message"),
             " ",
             h.span(advice, class_="advice", data_testid="saving-advice"),
             role="status",

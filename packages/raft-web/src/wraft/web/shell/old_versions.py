@@ -354,7 +354,7 @@ class OldVersions:
 
         question = Question(
             f"Delete the old version of this {self._document.settings.noun}?",
-            ("What only that version has is lost for good, unless you have saved it as a file.",),
+            ("Anything only in that version is lost permanently, unless you saved it as a file.",),
             confirm="Delete",
             cancel="Keep it",
         )

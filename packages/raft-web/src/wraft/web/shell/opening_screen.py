@@ -36,7 +36,7 @@ class Opening(NamedTuple):
         offer = h.div(
             h.p("Keep this page open, and ask the sender of the link to open it, too."),
             h.details(
-                h.summary(f"Is the {noun} gone for good?", data_testid="gone-for-good"),
+                h.summary(f"Is the {noun} permanently lost?", data_testid="permanently-lost"),
                 h.p(
                     "You can start an empty one with this link. If somebody still has the old one, "
                     "there are then two versions, and one of you must switch to the other.",

@@ -37,7 +37,7 @@ _DURABILITIES: Final = {
     Durability.DISK: ("When it is on the disk", "A browser crash loses nothing."),
     Durability.BROWSER: (
         "When the browser has it",
-        "Faster. If most devices crash at once, the last seconds can be lost.",
+        "Faster. If most devices crash together, the last seconds can be lost.",
     ),
 }
 
@@ -218,7 +218,7 @@ class Overview:
             f"Delete {number} from this browser?",
             (
                 f"This frees {size}. Other devices keep their copies, and their links still work.",
-                "What no other device has is lost for good.",
+                "Anything that no other device has is lost permanently.",
             ),
             confirm="Delete",
             cancel="Keep everything",

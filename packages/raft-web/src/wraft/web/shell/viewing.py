@@ -49,8 +49,8 @@ class Viewing:
         """Show the data that the keepers at these URLs have, until the page is closed."""
         document = self._document
         if not keepers:
-            why = f"A link to view needs a server that stores the {self._noun}. This site has none."
-            document.show_error(ErrorScreen(why, "Ask its sender for the link to edit."))
+            why = f"A view-only link needs a server to store the {self._noun}. This site has none."
+            document.show_error(ErrorScreen(why, "Ask its sender for an edit link."))
             return
         document.show("opening", lambda: Opening(self._describe(self._status)).view(self._noun))
         document.show_screen("opening")
@@ -111,7 +111,7 @@ class Viewing:
             return "Changes appear as they are made."
         if status.has_no_copy:
             return "It may be out of date. " * is_shown + (
-                f"A link to view works only while the server stores the {noun}, and it does not. "
+                f"A view-only link works only while the server stores the {noun}, and it does not. "
                 "Ask the sender to choose “Always available” under “Invite”."
             )
         error = "This device is offline." if self._document.is_offline() else status.error
@@ -191,7 +191,7 @@ class ViewerRoom(BaseRoom):
 
     def _refuse(self) -> str:
         noun = self._document.settings.noun
-        message = f"You can only look at this {noun}. To change it, ask for the link to edit."
+        message = f"You can only look at this {noun}. To change it, ask for an edit link."
         self._document.messages.dismiss(message)
         self._document.messages.show(message, "note")
         return message

@@ -11,8 +11,8 @@ const files = resolve(config.python, site);
 const field = (name) => document.querySelector(`[data-field="${name}"]`);
 
 class CannotRun extends Error {
-  constructor(sentence, hint) {
-    super(sentence);
+  constructor(message, hint) {
+    super(message);
     this.hint = hint;
   }
 }
@@ -23,8 +23,8 @@ const missing = (what) =>
     "Check your connection, then try again.",
   );
 
-// Downloads the large files at once, and shows how much of them has arrived. Each counts by its
-// compressed size. Returns what `startPython` reads them with.
+// Downloads the large files concurrently and shows the progress, weighted by compressed size.
+// Returns the function through which `startPython` reads them.
 function downloadAll(sizes, fail) {
   const total = Object.values(sizes).reduce((sum, [compressed]) => sum + compressed, 0);
   let loaded = 0;
@@ -87,7 +87,7 @@ function storeSnapshot() {
   worker.postMessage(files);
 }
 
-// Resolves at the first tick. If the script cannot be loaded, only an event tells it.
+// Resolves at the first tick. A failure to load the script is only reported by an event.
 function startTicker() {
   const url = new URL("ticker.js", import.meta.url);
   const ticker = new Worker(url);
@@ -97,7 +97,7 @@ function startTicker() {
   });
 }
 
-// The start of Python would delay the last view (last_view.js). A hidden window paints nothing.
+// Starting Python would delay the last view (last_view.js). A hidden window paints nothing.
 const painted = () =>
   new Promise((done) => {
     requestAnimationFrame(() => setTimeout(done));
@@ -106,7 +106,7 @@ const painted = () =>
 
 field("use-update").onclick = reload;
 
-// A newer version of the site may be what solves the problem.
+// A newer version of the site may fix the error.
 async function tryAgain() {
   field("retry").textContent = "One moment…";
   await install();
@@ -126,14 +126,14 @@ function showScreen(screen) {
   }
   const step = `${root.dataset.raft} to ${screen}`;
   root.dataset.raft = screen;
-  // What had the focus is gone, so the keyboard and the screen reader continue at the heading.
+  // The focused element is gone, so move the keyboard and screen reader to the heading.
   if (screen === "error" || step === "overview to opening" || step === "running to overview") {
     document.getElementById(`raft-${screen}`).focus();
   }
 }
 
-function showError(sentence, hint, title, button) {
-  field("error-text").textContent = sentence;
+function showError(message, hint, title, button) {
+  field("error-text").textContent = message;
   field("error-hint").textContent = hint;
   if (title) field("error-title").textContent = title;
   if (button) field("retry").textContent = button;
@@ -141,7 +141,7 @@ function showError(sentence, hint, title, button) {
   showScreen("error");
 }
 
-// What unfolds at the lower edge of a dialog would stay out of sight.
+// Content that expands at the bottom of a dialog would otherwise stay out of view.
 const showUnfolded = ({ target }) => {
   if (target.open && target.matches("#raft-shell details")) {
     target.scrollIntoView({ block: "nearest" });
@@ -149,7 +149,7 @@ const showUnfolded = ({ target }) => {
 };
 document.addEventListener("toggle", showUnfolded, { capture: true }); // it does not bubble
 
-// The styles keep the space below a page that the messages and the status bar cover.
+// The styles reserve space below the page for the messages and the status bar.
 new ResizeObserver(([{ target }]) => {
   root.style.setProperty("--raft-foot", `${target.offsetHeight}px`);
 }).observe(document.querySelector("#raft-shell .foot"));
@@ -176,7 +176,7 @@ try {
   performance.mark("raft-imports");
   const screens = { showScreen, showError, requestUpdate };
   shell.start(JSON.stringify({ ...config, ...settings }), ticker, screens);
-  // Later, because both read all files again, from the browser's cache.
+  // Deferred, because both read all files again, from the browser's cache.
   setTimeout(() => keepSite().then(storeSnapshot), 3000);
 } catch (error) {
   console.error(error);

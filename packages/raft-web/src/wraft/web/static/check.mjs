@@ -1,5 +1,5 @@
 // The page /check: says why this device cannot connect to others. It needs no Python, so it answers
-// at once, and also where Python does not start.
+// immediately, even where Python does not start.
 import { FIRST_STEPS, SERVER_STEPS, publicAddress } from "./connection_steps.mjs";
 
 const OTHER_ERROR = "See the options of the introducer, and the console of this browser.";
@@ -20,10 +20,10 @@ function line(name) {
   text.append(make("strong", name), make("span", ""));
   row.append(state, text);
   field("steps").append(row);
-  return (result, sentence) => {
+  return (result, message) => {
     row.dataset.result = result;
     state.textContent = { works: "✓", fails: "✗", skipped: "–" }[result];
-    text.lastChild.textContent = sentence;
+    text.lastChild.textContent = message;
   };
 }
 
@@ -34,7 +34,7 @@ const report = [
   "",
 ];
 
-// Goes the steps up to the first one without which the next ones must fail. Returns the first
+// Runs the steps, stopping at a failure that would make the remaining ones fail too. Returns the first
 // failure, or undefined.
 async function go(steps, way) {
   const failures = [];
@@ -65,7 +65,7 @@ function title(url) {
   report.push("", url);
 }
 
-// Returns the first failure of the way, and how many meeting servers do not work. One that works is
+// Returns the first failure, and how many meeting servers do not work. One working server is
 // enough.
 async function check() {
   const way = {};

@@ -1,5 +1,5 @@
-// The steps on the way to other devices, for check.mjs. Each returns a sentence, or throws `Failed`,
-// or `{ missing }` with a sentence if this site has no such server.
+// The connectivity checks that check.mjs runs. Each returns a message, or throws either `Failed`
+// or, if this site has no such server, `{ missing }` with a message.
 import { unmetRequirement } from "./requirements.mjs";
 
 const TIMEOUT = 10_000; // milliseconds
@@ -47,7 +47,7 @@ async function getToken(url) {
   return response.ok ? (await response.text()).trim() : "";
 }
 
-// --- an MQTT broker in place of an introducer; members use wraft/transport/webrtc/mqtt -----------
+// --- an MQTT broker instead of an introducer; members use wraft/transport/webrtc/mqtt ------------
 
 function iceServer(scheme, server) {
   const name = server.replace(new RegExp(`^${scheme}:`), ""); // it may be a whole URL
@@ -136,7 +136,7 @@ async function reachServer(way) {
       (isBroker(way.url) ? "" : ` So does a browser at ${address}.`),
     stops: true,
   });
-  // A page with https:// may open no other connections, but to this machine.
+  // An https:// page may open insecure connections only to this machine.
   if (location.protocol === "https:" && /^(ws|mqtt):/.test(way.url) && !LOCAL.test(shown)) {
     const scheme = isBroker(way.url) ? "mqtts" : "wss";
     failed.owner =
@@ -145,7 +145,7 @@ async function reachServer(way) {
     throw failed;
   }
   try {
-    // Not every MQTT broker answers other requests than those for a WebSocket.
+    // Not every MQTT broker answers plain HTTP requests.
     const answer = isBroker(way.url)
       ? openSocket(way.url)
       : fetch(address, { mode: "no-cors", cache: "no-store" });
@@ -226,7 +226,7 @@ async function useRoom(way) {
   return "It lets this device in.";
 }
 
-// Resolves when the server has told the public address of this device.
+// Resolves when the server has reported this device's public address.
 function askStun(server) {
   const connection = new RTCPeerConnection({ iceServers: [server] });
   const silent = new Failed("This network blocks direct connections to other networks.", {
@@ -257,7 +257,7 @@ async function useStun({ stun }) {
   return "This network lets devices in other networks connect directly.";
 }
 
-// One of two connections in this page. `send` brings a signal to the other one.
+// One of two connections in this page. `send` delivers a signal to the other one.
 class End {
   constructor(config, send) {
     this.connection = new RTCPeerConnection(config);

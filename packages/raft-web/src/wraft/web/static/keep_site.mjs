@@ -1,4 +1,4 @@
-// Lets the browser keep the site (sw.js), and takes the page to a newer version of it.
+// Caches the site for offline use (sw.js), and updates the page to newer versions.
 const root = document.documentElement;
 const { version } = root.dataset;
 const { serviceWorker } = navigator;
@@ -25,7 +25,7 @@ async function ownRegistration() {
   return registration?.scope === scope ? registration : undefined;
 }
 
-// Waits until the worker has what the host has now, and returns whether that succeeded.
+// Waits until the worker has the host's current version, and returns whether that succeeded.
 // Until then, a reload would get the old page from the old worker.
 export async function install() {
   const registration = await ownRegistration();
@@ -58,7 +58,7 @@ async function nextVersion() {
   return /data-version="(\w+)"/.exec(page)?.[1];
 }
 
-// Reloads the page if the host has another version. Returns how that went, see `requestUpdate`.
+// Reloads the page if the host has another version. Returns the outcome; see `requestUpdate`.
 async function update() {
   const installed = await install();
   const next = await nextVersion();
@@ -105,7 +105,7 @@ addEventListener("online", checkSoon);
 document.addEventListener("visibilitychange", () => document.hidden || checkSoon());
 setInterval(checkSoon, HOUR);
 
-// Whoever reloads a page expects its newest version, but the worker has answered with its own.
+// A user who reloads expects the newest version, but the worker has served its cached one.
 const [navigation] = performance.getEntriesByType("navigation");
 if (serviceWorker?.controller && navigation?.type === "reload") requestUpdate();
 

@@ -1,12 +1,12 @@
-// Shows what the app showed last on this device until Python runs, and keeps it for the next visit.
-// Without that, it shows the view of an empty state. What is typed into either is kept,
-// and so is what is typed into the app when an update or the error screen reloads the page.
-// This is no module, because those run only after the first paint.
+// Shows the app's last view on this device until Python starts, and saves it for the next visit.
+// If there is none, it shows the view of an empty state. Text typed into either is preserved,
+// as is text typed into the app when an update or the error screen reloads the page.
+// This is a classic script, because modules run only after the first paint.
 "use strict";
 
 {
   const MAX_HEIGHT = 3000; // pixels: nobody scrolls further while the page opens
-  const MAX_LENGTH = 100_000; // code units of the local storage that journals need too
+  const MAX_LENGTH = 100_000; // code units; journals need the same local storage
   const QUIET = 2000; // milliseconds between a change and the next copy
   const LINK_TO_VIEW = /^#view[a-z2-7]{80}(\/|$)/i;
   const SANITIZER = {
@@ -58,7 +58,7 @@
     // The view, and what is typed into it, belong to this address.
     addEventListener("hashchange", () => root.dataset.raft === "loading" && location.reload());
     await Promise.all(setStyles("all").map(loaded));
-    // Only a new state is empty. Of any other, shell.css blurs what the view says.
+    // Only a new state is really empty. For any other, shell.css blurs the view's text.
     const kind = kept ? "last" : found || key !== "" ? "unknown" : "empty";
     const bar = part("last-view");
     if (kept) bar.lastChild.style.minHeight = `${kept.lineHeight}px`;
@@ -93,7 +93,7 @@
     style.sheet || new Promise((done) => (style.onload = style.onerror = done));
 
   // Removes the view when the shell shows a screen or the app. While a newcomer waits for the data,
-  // it stays: somebody may be typing. The bar then has the screen that says what takes so long.
+  // it stays: somebody may be typing. The bar then explains the delay.
   function replace(view) {
     const opening = document.querySelector('[data-screen="opening"]');
     let top = scrollY;
@@ -128,7 +128,7 @@
     if (caret && field?.selectionStart != null) field.setSelectionRange(...caret);
   }
 
-  // The fields of these types, by what tells each from all others.
+  // The fields of these types, keyed by a unique identifier.
   function fieldsIn(place, selector = "input, textarea, select", types = ANY_FIELD) {
     const fields = new Map();
     for (const field of place.querySelectorAll(selector)) {
@@ -175,8 +175,8 @@
 
   const textsOf = (submitted) => submitted.flatMap(({ texts }) => Object.values(texts));
 
-  // Lets only those fields work, and gives their texts to the app once it runs. Until then, what
-  // was submitted outlives the tab, and what is still in a field outlives a reload.
+  // Enables only those fields, and passes their text to the app once it runs. Until then, submitted
+  // text survives closing the tab, and unsubmitted text survives a reload.
   function keepTyping(view) {
     const place = typedPlace();
     const shownKey = keyInAddress() || bookmark()?.key;
@@ -230,11 +230,11 @@
     });
   }
 
-  // Types into the running app. The person can copy a text for which it has no field.
+  // Types into the running app. Text without a matching field is offered for copying.
   function enter(typed, { isNew = false } = {}) {
     const entered = new Set();
     const homeless = [];
-    // Returns the form, unless it still had a text: the app has not taken that, and it must stay.
+    // Returns the form, unless it still holds text that the app has not accepted and that must stay.
     const fill = (texts) => {
       let form;
       for (const [id, text] of Object.entries(texts)) {
@@ -289,7 +289,7 @@
     const active = document.activeElement;
     const typed = {};
     for (const field of app.querySelectorAll("input, textarea, select")) {
-      // Outside a form, the app has got a field's value when the user has left the field.
+      // Outside a form, the app has already received the value of a field that the user has left.
       const isUnsent = field.form || (field === active && !field.matches("select"));
       if (isUnsent && edited.has(field) && field.value && ANY_FIELD.test(field.type)) {
         typed[idOf(field)] = [typed[idOf(field)] ?? [], field.value].flat().join(" ");
@@ -322,7 +322,7 @@
     else localStorage.setItem(`${found.place}/view`, view);
   }
 
-  // A page that cannot store or show it works without it.
+  // The copy is optional: the page still works if it cannot be stored or shown.
   const attempt = async (what) => {
     try {
       await what();

@@ -81,8 +81,8 @@ function fetchNow(url) {
 
 // --- Pyodide ------------------------------------------------------------------------------------
 
-// Puts files where Python finds them. With `link`, extension modules are linked now and not at their
-// import. So they are at the same addresses as in the snapshot, and another thread compiles them.
+// Puts files where Python finds them. With `link`, extension modules are linked now rather than on
+// import, so that their addresses match the snapshot and another thread compiles them.
 async function place({ API, ENV, FS }, files, link) {
   const library = API.sitePackages.replace(/[^/]*$/, "");
   ENV.PYTHONPATH = library;
@@ -101,7 +101,7 @@ async function place({ API, ENV, FS }, files, link) {
 const trampolinePlace = (module) =>
   (module.__PyRuntime + module.HEAP32[module.__PyEM_EMSCRIPTEN_TRAMPOLINE_OFFSET >> 2]) >> 2;
 
-// Starts Pyodide with the shared files. Those may still be on their way.
+// Starts Pyodide with the shared files. They may still be downloading.
 async function load({ pyodide, abi }, shared, read, options) {
   const url = `${pyodide}pyodide.asm.wasm`;
   const inNode = globalThis.process?.versions?.node; // there Pyodide reads its own folder
@@ -160,7 +160,7 @@ gc.collect()`);
   return python.makeMemorySnapshot();
 }
 
-// The browser keeps one snapshot for each site, under a URL that names what it was made of.
+// The browser keeps one snapshot for each site, under a URL that identifies its inputs.
 const snapshots = ({ snapshot }) => caches.open(new URL("../../snapshot/", snapshot).href);
 
 // Makes the snapshot and stores it, unless the browser has it. It takes seconds: call it in a worker.
@@ -186,7 +186,7 @@ async function fromSnapshot(config, shared, read) {
     if (python.globals.get("_table_length") !== python._module.tableLength) {
       throw new Error("It was made by another JavaScript engine.");
     }
-    // Otherwise all pages would draw the same numbers.
+    // Otherwise all pages would generate the same random numbers.
     python.runPython("import random; random.seed()");
     performance.mark("raft-snapshot");
     return python;

@@ -3,7 +3,7 @@
 const VERSION = "{{version}}";
 const PAGES = {{pages}};
 const FILES = {{files}};
-// Firefox reports no error if a connection ends early. Half a file must not be kept for good.
+// Firefox reports no error if a connection ends early. A truncated file must never be cached.
 const DIGESTS = {{digests}};
 
 const scope = registration.scope;
@@ -12,11 +12,11 @@ const VERSIONED = /^(pyodide|packages|static)\//;
 
 const checked = (path) => new Request(scope + path, { integrity: DIGESTS[path] });
 
-// Each step can be repeated: if the site is not complete yet, the browser tries again later.
+// Each step is idempotent: if the site is not complete yet, the browser tries again later.
 async function install() {
   const cache = await caches.open(name);
   const pages = Object.entries(PAGES).map(
-    // Another digest: the web server has another version of this page.
+    // A different digest means that the web server has another version of this page.
     ([path, integrity]) => new Request(scope + path, { integrity, cache: "no-cache" }),
   );
   await cache.addAll([...pages, new Request(`${scope}site.json`, { cache: "no-cache" })]);
@@ -27,7 +27,7 @@ async function install() {
   await skipWaiting();
 }
 
-// A part of the site is of no use, and must not take the last space from the user's data.
+// A partial site is useless, and must not take up space that the user's data needs.
 async function giveUp(error) {
   if (error.name === "QuotaExceededError") await caches.delete(name);
   throw error;
@@ -60,7 +60,7 @@ async function settings(request) {
 
 const kept = async (request, from) => (await from.match(request)) ?? fetch(request);
 
-// A file that few pages need is kept once one has needed it.
+// A file that few pages need is cached on first use.
 async function versioned(request, path) {
   const found = await caches.match(request);
   if (found) return found;

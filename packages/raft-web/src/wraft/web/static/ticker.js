@@ -1,4 +1,4 @@
-// Calls the page after the time that it asks for, in milliseconds. Only the last request counts.
+// Wakes the page after the requested delay, in milliseconds. Only the last request counts.
 let timer;
 onmessage = ({ data }) => {
   clearTimeout(timer);

@@ -87,7 +87,7 @@ function fill(dom, force) {
   field.unedited = dom[name];
 }
 
-// What can become of a form that is submitted now.
+// The possible outcomes of submitting a form.
 function submission(form) {
   const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map((dom) => {
     const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
@@ -180,7 +180,7 @@ function drawRows(list, nodes, child) {
   if (drawn.length || old.length) balanceGroups(list);
 }
 
-// A browser's translation replaces text nodes, and Preact would go on updating the detached ones.
+// A browser's translation replaces text nodes, and Preact would keep updating the detached ones.
 // So each element with text gets the property `wraftChildren`, which changes whenever its children
 // do. Preact sets it before it changes them, which is the moment to put its own nodes back.
 const SVG_TEXT = /^(text|title|tspan)$/; // there Preact would make the property an attribute
@@ -260,7 +260,7 @@ export function mount(root, onEvent) {
     const given = name === "checked" ? props.checked : props.value;
     if (isField) delete props[name];
     if (isBox(props) && "value" in props) props.defaultValue = props.value; // Preact omits "on"
-    // Otherwise Preact makes one field of another, with what the user has typed.
+    // Otherwise Preact reuses one field as another, along with the text typed into it.
     if (isField && props.name) props.key = `${props.name} ${props.defaultValue}`;
     if (hasText(node.children) && !SVG_TEXT.test(node.tag)) {
       props.wraftChildren = outline(node.children);
@@ -270,7 +270,7 @@ export function mount(root, onEvent) {
       props.ref = (dom) => {
         if (!dom) return;
         if (grouped) drawRows(dom, node.children.flat(Infinity).filter(Boolean), child);
-        // A list's value also changes with its options, which is no edit.
+        // A list's value also changes with its options, which is not an edit.
         if (isField) give(dom, name, given, node.tag === "select" && "change" in events);
         if (!focused.has(dom) && "mount" in events) {
           afterDrawing.push(() => onEvent(node.id, "mount", "null", dom));
@@ -323,7 +323,7 @@ export function mount(root, onEvent) {
     typedIn = target;
     const failed = onEvent(node.id, kind, JSON.stringify(value), event, form);
     typedIn = undefined;
-    // What the user has typed stays, but a choice that was not taken must not look saved.
+    // What the user has typed stays, but a rejected choice must not look saved.
     if (!failed) form?.reset();
     else if (!isBox(target) && !target.matches("select")) return;
     for (const field of delivered) fill(field, true);

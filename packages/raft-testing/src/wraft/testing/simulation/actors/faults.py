@@ -77,7 +77,7 @@ class MemberFaults(Actor):
         down = random_delay(rng, cluster.profile.down_time)
         if rng.random() < 0.5:
             has_successor = member.driver.step_down()
-            cluster.record("leader stops at once" if has_successor else "shutdown")
+            cluster.record("leader stops immediately" if has_successor else "shutdown")
             self._stop(name, member.incarnation, down)
             return
         cluster.record("shutdown")

@@ -15,7 +15,7 @@ import js
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, BrokerSocket, Received
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerRejected, BrokerSocket, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress
 from wraft.transport.webrtc.signalling.frames import SocketOwner
@@ -108,7 +108,7 @@ class _BrokerConnection:
         try:
             await self._client.subscribe(to_js(topics))
         except JsException as error:
-            raise BrokerRefusal(
+            raise BrokerRejected(
                 "The MQTT broker does not allow this user to subscribe to topics."
             ) from error
 
@@ -123,7 +123,7 @@ class _Platform:
         try:
             return _Cipher(await _make_cipher(to_js(key)))
         except JsException as error:
-            raise BrokerRefusal(
+            raise BrokerRejected(
                 "This browser supports encryption only on https:// pages and localhost, so it"
                 " cannot use an MQTT broker here."
             ) from error
@@ -167,7 +167,7 @@ class _Platform:
 def _explain(error: JsException) -> Exception:
     text = str(error)
     if "specifier" in text or "Module name" in text:
-        return BrokerRefusal("The import map of this page does not name MQTT.js.")
+        return BrokerRejected("The import map of this page does not name MQTT.js.")
     if "Connection refused" in text:
-        return BrokerRefusal(f"The MQTT broker does not admit this member. {text}")
+        return BrokerRejected(f"The MQTT broker does not admit this member. {text}")
     return ConnectionError(text)

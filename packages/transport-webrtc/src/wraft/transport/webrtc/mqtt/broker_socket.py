@@ -76,8 +76,8 @@ class BrokerSocket:
             join = await self._events.get()
             if isinstance(join, str):
                 await self._use_broker(join)
-        except BrokerRefusal as refusal:
-            self._report(_refused(str(refusal)))
+        except BrokerRejected as error:
+            self._report(_refused(str(error)))
         except OSError:
             pass  # it closed, or could not be opened
         except Exception:
@@ -159,7 +159,7 @@ def _refused(message: str) -> str:
 # ------------------------------------------------------------------------- what a platform provides
 
 
-class BrokerRefusal(Exception):
+class BrokerRejected(Exception):
     """The broker cannot be used. The message is suitable for users."""
 
 
@@ -177,7 +177,7 @@ class BrokerConnection(Protocol):
     async def subscribe(self, topics: Sequence[str]) -> None:
         """Subscribe to these topics.
 
-        :raises BrokerRefusal: the broker does not allow it
+        :raises BrokerRejected: the broker does not allow it
         """
 
     async def publish(self, message: Publish) -> None:
@@ -200,7 +200,7 @@ class Platform(Protocol):
     async def make_cipher(self, key: bytes) -> Cipher:
         """Make a cipher.
 
-        :raises BrokerRefusal: this platform has none
+        :raises BrokerRejected: this platform has none
         """
 
     def connect(
@@ -212,5 +212,5 @@ class Platform(Protocol):
         """Connect to a broker.
 
         :param receive: called with each message, and with None when the connection has ended
-        :raises BrokerRefusal: the broker does not admit this client
+        :raises BrokerRejected: the broker does not admit this client
         """

@@ -16,7 +16,7 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from wraft.transport.common.dialing import loopback_address
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, Received
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerRejected, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress
 
@@ -59,7 +59,7 @@ class _BrokerConnection:
     async def subscribe(self, topics: Sequence[str]) -> None:
         codes = await self._client.subscribe([(topic, 0) for topic in topics])
         if any(getattr(code, "value", code) >= _FAILED for code in codes):
-            raise BrokerRefusal("The MQTT broker does not allow this user to subscribe to topics.")
+            raise BrokerRejected("The MQTT broker does not allow this user to subscribe to topics.")
 
     async def publish(self, message: Publish) -> None:
         await self._client.publish(message.topic, message.payload, retain=message.retain)
@@ -107,7 +107,7 @@ class NativePlatform:
                 reader.cancel()
                 await asyncio.wait({reader})
         except MqttConnectError as error:
-            raise BrokerRefusal(
+            raise BrokerRejected(
                 f"The MQTT broker does not admit this member. Connection refused: {error.rc}"
             ) from error
         except aiomqtt.MqttError as error:
