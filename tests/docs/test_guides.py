@@ -122,7 +122,7 @@ def test_run_a_keeper(reader: Reader) -> None:
 @pytest.mark.parametrize(
     "page,part",
     [
-        ("protect_the_introducer", "--trusted-proxy"),
+        ("run_an_introducer", "--trusted-proxy"),
         ("packages/introducer/README.md", "wraft introducer --host"),
         ("packages/keeper/README.md", "wraft introducer --keep"),
     ],
@@ -140,10 +140,10 @@ def test_an_introducer_starts_with_turn_for_anybody(reader: Reader) -> None:
 
 
 def test_an_introducer_requires_tokens(reader: Reader, tmp_path: Path) -> None:
-    reader.open("protect_the_introducer")
+    reader.open("run_an_introducer")
     reader.run("openssl rand")
     reader.serve(f"{reader.find('--token-secret-file')} --port {reader.port}")
-    reader.open("turn_server", {"wss://a.example.org": f"ws://localhost:{reader.port}"})
+    reader.open("connect_devices", {"wss://a.example.org": f"ws://localhost:{reader.port}"})
     secret = (tmp_path / "work/token_secret").read_text().strip()
     reader.shell(f"echo {sign('x' * 64)} > token")
     reader.run("wraft doctor", "; [ $? != 0 ]")
@@ -156,9 +156,9 @@ def sign(secret: str) -> str:
 
 
 def test_without_internet(reader: Reader) -> None:
-    reader.open("without_internet", {"8765": str(reader.port), "192.168.1.10": "127.0.0.1"})
+    reader.open("connect_devices", {"8765": str(reader.port), "192.168.1.10": "127.0.0.1"})
     reader.serve(reader.find("wraft introducer"))
-    option = reader.find("--introducer") + " --target-size 1"
+    option = reader.find("--introducer ws://") + " --target-size 1"
     reader.start_member(option)
     reader.shell(f"{RUN} --data db2 {option} > db2.log 2>&1 &")
     reader.shell("wraft put --data db1 a b && wraft wait --data db2")
@@ -167,7 +167,7 @@ def test_without_internet(reader: Reader) -> None:
 
 @pytest.mark.usefixtures("broker")  # skips it without mosquitto
 def test_your_own_broker(reader: Reader, tmp_path: Path) -> None:
-    reader.open("without_a_server", {"9001": str(reader.port), "1883": str(free_ports(1)[0])})
+    reader.open("static_host", {"9001": str(reader.port), "1883": str(free_ports(1)[0])})
     (settings,) = [block.code for block in blocks_of(reader.text) if "listener" in block.code]
     (tmp_path / "wraft.conf").write_text(settings)
     reader.serve("PATH=$PATH:/usr/sbin mosquitto -c ../wraft.conf")
@@ -222,7 +222,7 @@ def test_a_turn_server(reader: Reader, tmp_path: Path) -> None:
         "ANOTHER-SECRET": token_secret,
         "wss://a.example.org": f"ws://localhost:{reader.port}",
     }
-    reader.open("turn_server", places)
+    reader.open("connect_devices", places)
     reader.shell(f"set -a; SSL_CERT_FILE={certificate}; echo {sign(token_secret)} > token")
     for variable in ("OPTIONS", "TURN_SECRET", "TOKEN_SECRET"):
         reader.run(f"INTRODUCER_{variable}=")

@@ -46,7 +46,7 @@ def test_any_other_token_is_refused() -> None:
         assert error in (find_problem(token) or "")
 
 
-PAGE = Path(__file__).parents[4] / "docs/how_to/protect_the_introducer.md"
+PAGE = Path(__file__).parents[4] / "docs/how_to/run_an_introducer.md"
 
 
 def test_the_documented_server_signs_valid_tokens(tmp_path: Path) -> None:

@@ -39,7 +39,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
     :param cluster_key: 32 lower-case hexadecimal digits; the introducer sees only a hash of it
     :param ice_servers: STUN and TURN servers in addition to those that the introducer advertises
     :param access_token: fetches a token before each connection, for introducers that require one;
-        see docs/how_to/protect_the_introducer.md
+        see docs/how_to/run_an_introducer.md
     :param on_event: called with each event; must not raise
     :param settings: the limits and timeouts of each connection
     :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed.
