@@ -174,9 +174,9 @@ def play(scene: Scene) -> None:
     scene.close("Mia")
     scene.take("Mia closes her window.", 2)
     scene.tick("Ann", "Borrow a tent")
-    scene.take("The others go on.", 1.4)
+    scene.take("The others keep working.", 1.4)
     scene.add("Ben", "Pack the torch")
-    scene.take("The others go on.", 2)
+    scene.take("The others keep working.", 2)
 
     scene.open("Mia")
     scene.expect_items()

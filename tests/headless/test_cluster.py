@@ -166,6 +166,10 @@ async def test_a_wrong_call_is_refused(tmp_path: Path) -> None:
                 await cluster.restart(number)
             with pytest.raises(LookupError, match=f"no member {number}: the last one is 0"):
                 cluster.partition([0], [number])
+        with pytest.raises(
+            InvalidConfig, match=r"must be a number, such as cluster\.leader_number"
+        ):
+            await cluster.kill(cluster.leader)  # type: ignore[arg-type]  # a likely mistake
         with pytest.raises(TypeError, match="condition must be a plain function"):
             await cluster.wait_for(condition)
         with pytest.raises(

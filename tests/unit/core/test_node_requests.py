@@ -121,9 +121,9 @@ async def test_failed_commands_raise_command_failed() -> None:
     async with summing() as node:
         with pytest.raises(CommandFailed, match="ValueError: 10 is too much"):
             await node.propose(10)
-        with pytest.raises(OutcomeUnknown, match="applied, but the result does not have the type"):
+        with pytest.raises(OutcomeUnknown, match="was applied, but its result does not match"):
             await node.propose(5)
-        with pytest.raises(TypeError, match="not a command of this state"):
+        with pytest.raises(TypeError, match="str is not a command of "):
             await node.propose("three")  # type: ignore[call-overload]
         assert await node.propose(3) == 3
 

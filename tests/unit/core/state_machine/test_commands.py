@@ -83,8 +83,13 @@ def test_wrong_arguments_fail_in_mypy_and_before_the_log() -> None:
         Replica(Notes()).propose(Notes.add(7))  # type: ignore[arg-type]  # the point
 
 
+def test_proposing_a_command_without_calling_it_says_how() -> None:
+    with pytest.raises(TypeError, match=r"call the command first: Notes\.add\("):
+        Replica(Notes()).propose(Notes.add)
+
+
 def test_a_method_needs_a_context() -> None:
-    with pytest.raises(TypeError, match=r"take it from the class: Notes\.add"):
+    with pytest.raises(TypeError, match=r"use the class: Notes\.add"):
         _ = Notes().add("a")
 
 

@@ -256,7 +256,7 @@ def test_a_command_says_which_version_it_needs() -> None:
     ids=["text", "dict", "wrong type", "object", "no unicode", "too large", "bottomless"],
 )
 def test_only_commands_that_apply_takes_can_be_encoded(command: object) -> None:
-    with pytest.raises(TypeError, match="not a command of this state"):
+    with pytest.raises(TypeError, match="not a command of Counter"):
         counter().encode_command(command)
 
 

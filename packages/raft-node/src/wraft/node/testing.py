@@ -392,12 +392,14 @@ class LocalCluster(Generic[Command, Result]):
         return {number: self[number].status() for number in self.running}
 
     def _member(self, number: int) -> RunningMember[Command, Result]:
+        self._id(number)
         member = self._members.get(number)
         if member is None:
             raise LookupError(f"member {number} is not running: {self.running} are")
         return member
 
     def _id(self, number: int) -> NodeId:
+        check_type("member", number, int, "a number, such as cluster.leader_number")
         if not 0 <= number < len(self._ids):
             raise LookupError(f"there is no member {number}: the last one is {len(self._ids) - 1}")
         return self._ids[number]

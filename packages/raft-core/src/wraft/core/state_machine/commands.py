@@ -139,8 +139,8 @@ class CommandMethod(Generic[P, R]):
         context = args[0] if args else kwargs.get(self._context)
         if not isinstance(context, Context):
             raise TypeError(
-                f"{self.name} of a state needs a context: pass it on from another command. "
-                f"To propose it or to set a timer, take it from the class: {self._title}"
+                f"to propose {self.name} or set a timer for it, use the class: {self._title}. "
+                f"Inside another command, pass the context: self.{self.name}(context, ...)"
             )
         if not self._optimistic and isinstance(context, Guess):
             raise NotOptimistic

@@ -20,7 +20,7 @@ from wraft.core.errors import (
     command_failure,
 )
 from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
-from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.state_machine.commands import Call, CommandMethod, commands_of
 from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
     app_name_of,
@@ -148,10 +148,12 @@ class Program:
             if self.commands.decode(data) != command:  # A subclass may have more fields.
                 self.commands.decode_all((data,))
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
-            name = type(command).__name__
+            name, state = type(command).__name__, type(self.state).__name__
+            if isinstance(command, CommandMethod):
+                raise TypeError(f"call the command first: {state}.{command.name}(...)") from None
             if isinstance(command, Call) and name in commands_of(type(self.state)):
                 raise TypeError(f"an argument of {name} has the wrong type: {error}") from error
-            raise TypeError(f"this {name} is not a command of this state: {error}") from error
+            raise TypeError(f"{name} is not a command of {state}: {error}") from error
         return data
 
 
@@ -232,7 +234,7 @@ class StateMachine(Generic[Command, Result]):
             result: Result = decode(data)
         except msgspec.DecodeError as error:
             raise OutcomeUnknown(
-                f"applied, but the result does not have the type that apply says: {error}"
+                f"the command was applied, but its result does not match its annotation: {error}"
             ) from error
         return result
 
