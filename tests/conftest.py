@@ -19,7 +19,7 @@ VIRTUAL_TIME_TESTS = (Path(__file__).parent / "unit", Path(__file__).parent / "c
 MEASURED = "measured"
 """The property in which a test records a measurement, to be shown at the end of the run."""
 EXPECTED_SKIPS = (
-    "older ones evaluate annotations at once",
+    "older ones evaluate annotations eagerly",
     "Only Chromium lets a test compose text",
     "Playwright cannot emulate fingers in Firefox",
     "no IPv6 on this machine",
@@ -95,7 +95,7 @@ def pytest_configure() -> None:
 
 
 def pytest_runtest_logreport(report: pytest.TestReport) -> None:
-    """Write each failure to build/failures.txt at once: pytest shows it only after a long run."""
+    """Write each failure to build/failures.txt immediately: pytest shows it only at the end."""
     if report.failed and "PYTEST_XDIST_WORKER" in os.environ:
         with (Path(__file__).parents[1] / "build" / "failures.txt").open("a") as file:
             file.write(f"=== {report.nodeid}\n{report.longreprtext}\n")

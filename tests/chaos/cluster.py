@@ -175,7 +175,7 @@ class Cluster:
     async def replace(self, number: int, old: str) -> None:
         """Replace id `old` in the configuration by the new id that the member has got.
 
-        The leader does so by itself for a process, whose name is the same as before. A window that
+        The leader does so automatically for a process, whose name is unchanged. A window that
         was closed has lost its name, so an operator must do it.
 
         :raises Unavailable: it did not happen in time

@@ -45,7 +45,7 @@ class Injector:
     ) -> None:
         self.occurrences: list[Occurrence] = []
         self.stop = asyncio.Event()
-        """Set this to end all faults at once, and to start no more."""
+        """Set this to end all faults now, and to start no more."""
         self._cluster = cluster
         self._now = now
         self._log = log

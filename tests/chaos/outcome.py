@@ -26,7 +26,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     kills: int = 0
     """The number of SIGKILLs. If it is not 0, there are no other faults."""
     kill_all: bool = False
-    """Whether each SIGKILL is sent to all members at once."""
+    """Whether each SIGKILL is sent to all members together."""
     rate: float
     """Operations per second, of all clients together."""
     site: Path

@@ -118,7 +118,7 @@ CLEARED_TWICE: Final = (
     "lost cannot be recovered."
 )
 ALL_KILLED: Final = (
-    "SIGKILL of all members at once: the mode “browser” does not protect the last seconds."
+    "SIGKILL of all members together: the mode “browser” does not protect the last seconds."
 )
 CRASHED_TWICE: Final = (
     "A crash of a window (SIGKILL, tab crash, quota filled) while another member may have lost "
@@ -139,7 +139,7 @@ HEALTHY_SECONDS: Final = 3.0
 
 
 class _AllMembers(StrEnum):
-    """Steps that affect all members at once."""
+    """Steps that affect all members together."""
 
     KILLED = "SIGKILL of all"
     CLOSED = "all closed and opened"
@@ -172,7 +172,7 @@ class Setting(msgspec.Struct, frozen=True):
 
     @property
     def survives_kill_of_all(self) -> bool:
-        """Whether no data may be lost when all members are killed at once."""
+        """Whether no data may be lost when all members are killed together."""
         return self.durability is Durability.DISK or set(self.members) == {MemberKind.HEADLESS}
 
     def exclusions(self) -> list[str]:
@@ -206,9 +206,9 @@ def steps(setting: Setting, seed: int) -> Iterator[Step]:
 
 
 def kills(setting: Setting, rounds: int, *, everyone: bool) -> Iterator[Step]:
-    """Return `rounds` steps with SIGKILL only, of one member after the other or of all at once.
+    """Return `rounds` steps with SIGKILL only, of one member after the other or of all together.
 
-    Kill all at once only if `setting.survives_kill_of_all`.
+    Kill all together only if `setting.survives_kill_of_all`.
     """
     members = range(len(setting.members))
     for number in range(rounds):

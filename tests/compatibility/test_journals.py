@@ -1,4 +1,4 @@
-"""Journals of members that ran: their next start finds everything, and they go on."""
+"""Journals of members that ran: their next start finds everything, and they continue."""
 
 import base64
 import shutil
@@ -84,7 +84,7 @@ async def answers_to_what_was_proposed_before(network: MemoryNetwork, leader: st
 
 
 @pytest.mark.parametrize("place", ["member/journal.sqlite", "mode-disk.json", "mode-browser.json"])
-async def test_a_member_goes_on(place: str, tmp_path: Path) -> None:
+async def test_a_member_continues(place: str, tmp_path: Path) -> None:
     if place.endswith(".json"):
         opened = in_a_window(place)
     else:

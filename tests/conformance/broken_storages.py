@@ -203,7 +203,7 @@ class StoresCheckpointAsText(MemoryStorage):
 
 
 class RemovesRecordsBeforeCheckpoint(SlowStorage):
-    """Removes the records at once, and stores the checkpoint later."""
+    """Removes the records immediately, and stores the checkpoint later."""
 
     def checkpoint(self, record: bytes, done: Done) -> None:
         self.records.clear()
@@ -211,7 +211,7 @@ class RemovesRecordsBeforeCheckpoint(SlowStorage):
 
 
 class StoresRecordsBeforeCheckpoint(SlowStorage):
-    """Stores records at once, even if an earlier checkpoint is pending."""
+    """Stores records immediately, even if an earlier checkpoint is pending."""
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
         self.records.append(record)

@@ -204,7 +204,7 @@ BROKEN: dict[str, tuple[type[MemoryTransport], ...]] = {
     "a_stopped_member_is_no_longer_a_peer": (KeepsStoppedPeers, AlwaysReturnsTrue),
     "payloads_arrive_with_their_sender": (ReportsWrongSender, SendsToAll),
     "payloads_can_have_any_bytes_and_sizes": (Truncates, SendsText),
-    "many_payloads_can_be_sent_at_once": (JoinsPayloads,),
+    "many_payloads_can_be_sent_concurrently": (JoinsPayloads,),
     "a_payload_over_max_payload_raises_value_error": (HasNoLimit,),
     "send_to_an_unknown_member_returns_false": (AlwaysReturnsTrue, RaisesForUnknownMember),
     "no_callback_is_called_from_inside_send": (DeliversInsideSend, DeliversInThread),

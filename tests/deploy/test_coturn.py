@@ -36,7 +36,7 @@ def configuration(directory: Path, port: int, tls_port: int) -> tuple[str, Path]
     return adapted("coturn/turnserver.conf", changes), certificate
 
 
-def test_the_turn_server_serves_many_members_at_once(tmp_path: Path) -> None:
+def test_the_turn_server_serves_many_members_concurrently(tmp_path: Path) -> None:
     port, tls_port = free_ports(2)
     servers = IceServers(turn_urls=(f"turn:127.0.0.1:{port}",), turn_secret="secret")
 

@@ -28,7 +28,7 @@ def processes() -> Iterator[list[IntroducerProcess]]:
         process.kill()
 
 
-async def test_rooms_go_on_at_the_other_process_when_one_is_killed(
+async def test_rooms_continue_at_the_other_process_when_one_is_killed(
     postgresql: Postgresql, processes: list[IntroducerProcess], tmp_path: Path
 ) -> None:
     def client(room: int, member: str) -> KeeperClient:

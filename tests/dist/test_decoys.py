@@ -1,4 +1,4 @@
-"""No documented command and no build of a page takes a stranger's package in place of ours."""
+"""No documented command and no build of a page takes a stranger's package instead of ours."""
 
 from __future__ import annotations
 

@@ -43,7 +43,7 @@ def blocks_of(page: str) -> list[Block]:
 
 
 class Shell:
-    """A shell that runs one script after the other. Programs may go on in the background."""
+    """A shell that runs one script after the other. Programs may keep running in the background."""
 
     def __init__(self, directory: Path, output: Path) -> None:
         environment = {name: text for name, text in os.environ.items() if "RAFT_NODE" not in name}

@@ -23,7 +23,7 @@ def turn_server(directory: Path, secret: str = "", *, user: str = "") -> Iterato
     """Run a TURN server during the block; yield its URL.
 
     :param secret: shared with an introducer
-    :param user: in place of the secret, one user and the password: "user:password"
+    :param user: instead of the secret, one user and the password: "user:password"
     """
     (port,) = free_ports(1)
     access = f"lt-cred-mech\nuser={user}" if user else f"static-auth-secret={secret}"
@@ -41,7 +41,7 @@ no-cli
 def listening(directory: Path, port: int) -> str:
     """Return the lines of a configuration for a server that only this machine reaches.
 
-    It has one thread. With more, each opens the port by itself, and until the last one has, the
+    It has one thread. With more, each opens the port separately, and until the last one has, the
     packets of a client can move to a thread that does not know its nonce.
     """
     return f"""listening-ip=127.0.0.1

@@ -1,4 +1,4 @@
-"""A client leaves a member that does not serve it, and goes on in forked processes."""
+"""A client leaves a member that does not serve it, and continues in forked processes."""
 
 from __future__ import annotations
 

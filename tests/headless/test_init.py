@@ -89,7 +89,9 @@ def test_empty_disks_that_hear_no_member_found_no_cluster(new_cluster: Cluster) 
 
 
 @only_tcp
-def test_init_at_all_members_at_once_completes_at_most_one_cluster(new_cluster: Cluster) -> None:
+def test_init_at_all_members_concurrently_completes_at_most_one_cluster(
+    new_cluster: Cluster,
+) -> None:
     members = [new_cluster.member(name) for name in "abc"]
     for member in members:
         member.start_without_waiting()

@@ -117,7 +117,7 @@ def run(new_cluster: Cluster, *options: str | Path) -> Result:
 
 
 @only_webrtc
-def test_no_cluster_is_founded_while_the_introducer_is_down(new_cluster: Cluster) -> None:
+def test_no_cluster_is_bootstrapped_while_the_introducer_is_down(new_cluster: Cluster) -> None:
     new_cluster.introducer = NOWHERE
     member = new_cluster.member("a")
     member.start()

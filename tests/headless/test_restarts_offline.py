@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 KEY = "0123456789abcdef" * 2
 
 
-async def test_two_of_three_voters_go_on_after_one_was_opened_often_without_a_network() -> None:
+async def test_two_of_three_voters_continue_after_one_was_opened_often_without_a_network() -> None:
     storages = {name: MemoryStorage() for name in (A, B, C)}
 
     def member(name: str, transport: TcpTransport) -> Member:

@@ -1,6 +1,6 @@
 """`force-new-cluster --skip` gets real servers past an entry, however `apply` fails.
 
-`tests/docs` follows the how-to, whose command loops for ever.
+`tests/docs` follows the how-to, whose command loops forever.
 """
 
 from __future__ import annotations

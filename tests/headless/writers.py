@@ -1,4 +1,4 @@
-"""Writers that go on whatever fails. In the end no write may be lost that was acknowledged."""
+"""Writers that continue whatever fails. In the end no write may be lost that was acknowledged."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a stored field of the client sessions is renamed",
-        "test_a_member_goes_on",
+        "test_a_member_continues",
         "core/state_machine/sessions.py",
         'field(default=0, name="settled")',
         "0",
@@ -378,7 +378,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a keeper's PostgreSQL commits asynchronously",
-        "test_a_keeper_goes_on_after_a_crash_of_postgresql",
+        "test_a_keeper_continues_after_a_crash_of_postgresql",
         "keeper/postgresql.py",
         "'synchronous_commit', 'on', false",
         "'synchronous_commit', 'on', true",

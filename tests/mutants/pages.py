@@ -181,7 +181,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a queued command gets a new client after a restart",
-        "test_a_restart_repeats_the_batch_under_way_and_then_sends_the_others",
+        "test_a_restart_repeats_the_batch_in_flight_and_then_sends_the_others",
         "core/driver/durable_queue.py",
         "record = _decode(data)",
         "record = replace(_decode(data), client=self._client)",
@@ -375,7 +375,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a second new link overwrites the first",
-        "test_of_two_who_make_a_link_at_once_one_wins",
+        "test_of_two_who_make_a_link_concurrently_one_wins",
         "web/administration/new_link.py",
         "expected_index=admin.metadata_index, ",
         "",

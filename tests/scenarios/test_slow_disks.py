@@ -92,7 +92,7 @@ class Disks:
 
 
 @pytest.mark.parametrize("size", [3, 5])
-def test_with_slow_disks_writes_go_on_without_an_election(size: int) -> None:
+def test_with_slow_disks_writes_continue_without_an_election(size: int) -> None:
     disks = Disks(size=size)
     terms = disks.terms()
     disks.slow_down(SLOW)

@@ -1,4 +1,4 @@
-"""Members that run for ever stay within what their storage holds."""
+"""Members that run forever stay within what their storage holds."""
 
 from contextlib import AsyncExitStack
 from functools import partial

@@ -82,7 +82,7 @@ def test_a_second_command_does_not_wait_for_the_next_heartbeat() -> None:
 
 
 def test_an_isolated_leader_steps_down() -> None:
-    """WRaft's stays the leader for ever."""
+    """WRaft's stays the leader forever."""
     cluster = elected()
     cluster.isolate("a")
     cluster.wait(2 * cluster.config.election_timeout)

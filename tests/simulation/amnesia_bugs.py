@@ -54,7 +54,7 @@ AMNESIA_BUGS = (
         "amnesia",
     ),
     Bug(
-        "a recovering member recovers at once",
+        "a recovering member recovers immediately",
         "finish_recovery",
         "message.match_index >= raft.amnesia.goals[peer]",
         "True",

@@ -152,7 +152,7 @@ CLONE_BUGS = (
         shown_by="test_a_member_that_has_the_entry_is_no_clone",
     ),
     Bug(
-        "a member with other entries in place of the acknowledged ones is no clone",
+        "a member with other entries instead of the acknowledged ones is no clone",
         "on_acknowledged",
         "log.term_at(message.index) != message.entry_term",
         "log.term_at(message.index) is None",

@@ -149,7 +149,7 @@ ELECTION_BUGS = (
         "leadership.learner_deadline = raft.now",
         "pass",
         (),
-        shown_by="test_all_members_are_told_at_once",
+        shown_by="test_all_members_are_told_immediately",
     ),
     Bug(
         "a leader that was idle gives its peers no time to reply",

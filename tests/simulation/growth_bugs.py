@@ -1,4 +1,4 @@
-"""Bugs of a leader that chooses the voters by itself; see ``known_bugs``."""
+"""Bugs of a leader that chooses the voters automatically; see ``known_bugs``."""
 
 from tests.simulation.known_bugs import Bug
 

@@ -99,7 +99,7 @@ KEEPER_BUGS = (
         shown_by="test_a_member_takes_nothing_from_a_log_that_is_ahead_but_lacks_a_committed_entry",
     ),
     Bug(
-        "a candidate fetches and goes on",
+        "a candidate fetches and continues",
         "_take",
         "raft.become_follower(raft.term, None)",
         "pass",

@@ -22,7 +22,7 @@ LOST_STORAGE_BUGS = (
         PROFILE,
     ),
     Bug(
-        "a lost member keeps its place for ever",
+        "a lost member keeps its place forever",
         "next_configuration",
         "if gone:",
         "if False:",

@@ -8,7 +8,7 @@ REMOVED = ("configuration safety", "progress")
 
 MEMBERSHIP_BUGS = (
     Bug(
-        "two configuration changes run at once",
+        "two configuration changes run concurrently",
         "reconfigure",
         "if raft.commit_index < max(leadership.term_start, raft.configuration_index):",
         "if raft.commit_index < leadership.term_start:",

@@ -52,7 +52,7 @@ TIMER_BUGS = (
         "timers",
     ),
     Bug(
-        "a leader goes on with what it measured in an earlier term",
+        "a leader continues with what it measured in an earlier term",
         "due",
         "self._ends = {}",
         "pass",

@@ -138,7 +138,7 @@ def faults_affect_the_member_of_their_window(bench: Cluster) -> None:
     isolated.page.evaluate(COUNT_CONNECTIONS)
     isolated.by_id("drop-link").first.click()
     expect(isolated.by_id("fault-message")).to_contain_text("was dropped")
-    isolated.page.wait_for_function("connections > 0")  # it may reconnect at once
+    isolated.page.wait_for_function("connections > 0")  # it may reconnect immediately
     expect(isolated.by_id("drop-link")).to_have_count(2)
 
     isolated.by_id("leave").click()

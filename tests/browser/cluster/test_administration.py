@@ -70,7 +70,7 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
 
 
 def replace_the_lost_member(cluster: Cluster) -> None:
-    """Open the third window as a new member. It takes the place of the lost one by itself."""
+    """Open the third window as a new member. It takes the place of the lost one automatically."""
     cluster.windows[2].open(cluster.fragment)
     for window in cluster.windows:
         window.expect_fault_tolerance()

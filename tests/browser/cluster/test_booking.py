@@ -56,7 +56,7 @@ def take(window: Window, label: str, name: str) -> None:
 
 
 @pytest.mark.slow
-def test_of_two_who_take_a_slot_at_once_one_gets_it_and_the_other_reads_who(
+def test_of_two_who_take_a_slot_concurrently_one_gets_it_and_the_other_reads_who(
     two: tuple[Window, Window],
 ) -> None:
     people = dict(zip(("Ada", "Ben"), two, strict=True))

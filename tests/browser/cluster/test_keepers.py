@@ -178,7 +178,7 @@ def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_get
 
 @pytest.mark.nightly
 @pytest.mark.both
-def test_windows_without_a_direct_path_go_on_when_others_freeze_and_crash(
+def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     make_world: MakeWorld,
 ) -> None:
     world = make_world()
@@ -285,7 +285,7 @@ def test_sender_and_partner_are_told_if_the_keeper_is_away(make_world: MakeWorld
 
 
 @pytest.mark.nightly
-def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
+def test_a_device_continues_with_its_copy_if_the_server_has_lost_its_own(
     make_world: MakeWorld,
 ) -> None:
     world = make_world()

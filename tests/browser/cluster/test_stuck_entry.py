@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 @pytest.mark.nightly
-def test_windows_go_on_without_a_change_that_recurses_also_while_one_is_closed(
+def test_windows_continue_without_a_change_that_recurses_also_while_one_is_closed(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:
     for window in windows:

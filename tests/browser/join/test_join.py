@@ -173,7 +173,7 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     assert python(ann, "import asyncio\nasyncio.run(asyncio.sleep(0.01, 7))") == 7
     python(ann, "asyncio.get_running_loop().call_at(0, int); None")
 
-    # One room at a time in a browser. After `close` the same member goes on.
+    # One room at a time in a browser. After `close` the same member continues.
     assert "StorageInUse" in failure(ann, f"{join})")
     member = python(ann, "room.status.node_id")
     python(ann, f"old, room = room, await {join}, take_over=True)\nroom.observe(draw); None")

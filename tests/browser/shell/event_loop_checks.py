@@ -25,7 +25,7 @@ async def check_the_loop_is_installed() -> None:
     assert loop().is_running()
 
 
-async def check_deadlines_that_are_over_at_once() -> None:
+async def check_expired_deadlines() -> None:
     for _ in range(500):
         with anyio.move_on_after(1e-5) as scope:
             await anyio.sleep(60)

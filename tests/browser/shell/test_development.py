@@ -193,7 +193,7 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
     expect(window(page, 1).get_by_text("Points: 1")).to_have_count(1)
 
 
-def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: App) -> None:
+def test_mistakes_of_the_state_are_shown_immediately(context: BrowserContext, app: App) -> None:
     app.edit("state.py", "Item(text.strip())", 'Item(" ".join(set(text.split())))')
     page = context.new_page()
     page.goto(app.url_alone)

@@ -126,7 +126,7 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
 
         text = publish(folder, "newer")  # half of it: the page is still the old one
         page.evaluate(UPDATE)
-        page.wait_for_function("failed > 0")  # The browser also looks by itself.
+        page.wait_for_function("failed > 0")  # The browser also checks on its own.
         collect_errors(page, errors)
         page.reload(wait_until="commit")
         wait_for(page, "running")

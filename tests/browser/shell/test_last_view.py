@@ -1,4 +1,4 @@
-"""A second visit shows at once what the app showed last, until Python runs."""
+"""A second visit shows immediately what the app showed last, until Python runs."""
 
 from __future__ import annotations
 

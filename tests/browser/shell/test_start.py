@@ -49,7 +49,9 @@ def test_loading_shows_its_progress(context: BrowserContext, open_page: OpenPage
     assert page.locator("progress").evaluate("element => element.value") == 1
 
 
-def test_the_app_can_be_used_at_once_and_is_found_again(open_page: OpenPage, site: Site) -> None:
+def test_the_app_can_be_used_immediately_and_is_found_again(
+    open_page: OpenPage, site: Site
+) -> None:
     page = open_page()
     page.get_by_test_id("add-1").click()
     expect(page.get_by_test_id("total")).to_have_text("1")
@@ -65,7 +67,7 @@ def test_the_app_can_be_used_at_once_and_is_found_again(open_page: OpenPage, sit
 
 
 @pytest.mark.nightly
-def test_two_tabs_that_open_at_once_share_what_they_start(open_page: OpenPage) -> None:
+def test_two_tabs_that_open_concurrently_share_what_they_start(open_page: OpenPage) -> None:
     pages = [open_page(), open_page()]
     screen = "document.documentElement.dataset.raft"
     until(pages[0], lambda: {page.evaluate(screen) for page in pages} == {"error", "running"})

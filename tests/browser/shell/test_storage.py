@@ -125,7 +125,7 @@ def test_a_frozen_tab_keeps_a_journal_in_local_storage(
         expect(second.get_by_test_id("error-hint")).to_contain_text("close the other tab first")
 
 
-def test_two_tabs_that_open_at_once_create_one_member(open_page: OpenPage) -> None:
+def test_two_tabs_that_open_concurrently_create_one_member(open_page: OpenPage) -> None:
     key = "0123456789abcdef0123456789abcdef"
     pages = [open_page(f"#{key}/") for _ in range(2)]
     screen = "document.documentElement.dataset.raft"

@@ -1,6 +1,6 @@
 """Runs in the page: the todo app on a fake member that the test controls.
 
-By default each proposal is committed at once. JavaScript finds the methods of `Harness` in
+By default each proposal is committed immediately. JavaScript finds the methods of `Harness` in
 `window.harness`.
 """
 
@@ -94,7 +94,7 @@ class LocalRoom:
         apply_function(self.state)(command, Context())
 
     def end_waiting(self, error: RaftError | None = None) -> None:
-        """Apply the changes that wait, or refuse them with `error`."""
+        """Apply the pending changes, or refuse them with `error`."""
         for change in [change for change in self.changes if change.error is None]:
             change.error = error
             try:
@@ -137,12 +137,12 @@ class Harness:
         self.member.holding = True
 
     def release(self) -> None:
-        """Apply the changes that wait, and later ones at once."""
+        """Apply the pending changes, and later ones immediately."""
         self.member.holding = False
         self.member.end_waiting()
 
     def lose(self) -> None:
-        """Refuse the changes that wait with an unknown outcome, and apply later ones at once."""
+        """Fail the pending changes with an unknown outcome, and apply later ones immediately."""
         self.member.holding = False
         self.member.end_waiting(OutcomeUnknown("nobody knows"))
 

@@ -140,7 +140,7 @@ def test_a_frozen_page_loses_no_peer_when_it_continues(
 CONNECTIONS = "[type(each).__name__ for each in gc.get_objects()].count('BrowserConnection')"
 
 
-def test_closed_connections_are_freed_at_once(
+def test_closed_connections_are_freed_immediately(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
     connect(windows[:2], introducer, key)
@@ -156,7 +156,7 @@ def test_closed_connections_are_freed_at_once(
         one.run("gc.enable()")
 
 
-def test_connections_that_are_closed_while_they_are_made_are_freed_at_once(
+def test_connections_that_are_closed_while_they_are_made_are_freed_immediately(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
     one = windows[0]

@@ -140,7 +140,7 @@ class Member(ABC):
 
     @property
     def ended(self) -> str:
-        """Why it stopped by itself; "" if it runs or was stopped by this run."""
+        """Why it stopped on its own; "" if it runs or was stopped by this run."""
         return ""
 
     async def shown_error(self) -> str:

@@ -58,7 +58,7 @@ class Servers:
         """Wait until each server says that all is well."""
 
         def is_healthy(member: MemberProcess) -> bool:
-            assert member.is_running, f"{member.directory.name} has ended by itself"
+            assert member.is_running, f"{member.directory.name} has ended on its own"
             return wraft_process("status", "--data", member.directory).code == 0
 
         wait_until(lambda: all(map(is_healthy, self.members)))
@@ -84,7 +84,7 @@ class Servers:
             member.start_without_waiting()
 
     def strand_leader(self, _: MemberProcess) -> None:
-        """Only the leader gets the latest writes, and then the others go on without it."""
+        """Only the leader gets the latest writes, and then the others continue without it."""
         leader = self.cluster.leader()
         followers = [member for member in self.members if member is not leader]
         for member in followers:
@@ -117,7 +117,7 @@ class Servers:
         _command(member, "backup", str(self._backup), "--timeout", str(TIMEOUT))
 
     def restore(self, first: MemberProcess) -> None:
-        """Lose all disks, and go on from the last backup. It may have been restored before."""
+        """Lose all disks, and continue from the last backup. It may have been restored before."""
         self.cluster.kill()
         self._seen.restores += 1
         for member in self.members:

@@ -45,7 +45,7 @@ class Member:
         )
 
     async def propose(self, *values: str, seconds: float = TIMEOUT) -> list[int | str]:
-        """Propose all values at once. Return the position or the name of the error for each."""
+        """Propose all values concurrently. Return each one's position, or the name of its error."""
         results: list[int | str] = await self._call(do="propose", values=values, seconds=seconds)
         return results
 

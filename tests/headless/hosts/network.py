@@ -110,7 +110,7 @@ class Network:
     # ----------------------------------------------------------------------------------- faults
 
     async def remove_route(self, source: str, destination: str) -> None:
-        """Let every packet from one host to another fail at once with "No route to host"."""
+        """Let every packet from one host to another fail immediately with "No route to host"."""
         route = ("ip", "route", "add", "unreachable", self.address(destination))
         program = await self.run(source, *route, on_line=print)
         assert await program.wait() == 0

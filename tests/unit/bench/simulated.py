@@ -128,7 +128,7 @@ class Cluster:
             self.loop.call_later(self.delay, answer)
 
     def answer_all(self) -> None:
-        """Answer all waiting operations at once, like a batch."""
+        """Answer all waiting operations together, like a batch."""
         waiting, self.waiting = self.waiting, []
         for answer in waiting:
             answer()

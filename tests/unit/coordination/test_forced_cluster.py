@@ -1,4 +1,4 @@
-"""A cluster goes on from a backup: numbers jump ahead, and running programs are told."""
+"""A cluster continues from a backup: numbers jump ahead, and running programs are told."""
 
 from __future__ import annotations
 

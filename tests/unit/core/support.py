@@ -80,7 +80,7 @@ class Member:
     """One member of a cluster. The test sends its messages and moves its clock.
 
     The log starts with the configuration, as entry 1 of term 1. Commands with the terms in ``log``
-    follow. Writes are durable at once unless ``slow`` is set.
+    follow. Writes are durable immediately unless ``slow`` is set.
     """
 
     def __init__(

@@ -271,7 +271,7 @@ class Scores(Struct):
         ("rounds", "Scores.rounds[0].points"),
     ],
 )
-def test_an_int_in_place_of_a_float_is_named(name: str, place: str) -> None:
+def test_an_int_instead_of_a_float_is_named(name: str, place: str) -> None:
     check_state(Scores, Scores.put(name, whole=False), Scores.put("either", whole=True))
     with pytest.raises(NondeterminismError, match=r"0\.0 or float\(n\)") as raised:
         Replica(Scores()).propose(Scores.put(name, whole=True))

@@ -174,7 +174,7 @@ async def test_members_that_run_together_have_one_leader_and_the_next_takes_over
         assert await bob.propose("y") == ["first", "x", "x", "y"]
 
 
-async def test_a_member_that_was_away_when_keeping_began_goes_on_alone() -> None:
+async def test_a_member_that_was_away_when_keeping_began_continues_alone() -> None:
     people = People()
     async with people.visit("ann") as ann:
         async with people.visit("bob") as bob:

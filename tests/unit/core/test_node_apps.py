@@ -56,7 +56,7 @@ async def test_a_member_of_another_app_stops_and_the_cluster_does_not_change() -
         assert await shop.propose(1) == 2
 
 
-async def test_an_empty_cluster_does_not_give_way_to_one_of_another_app() -> None:
+async def test_an_empty_cluster_does_not_yield_to_one_of_another_app() -> None:
     network = MemoryNetwork()
     async with member(Shop(), A, network, bootstrap=True) as shop:
         await shop.propose(1)

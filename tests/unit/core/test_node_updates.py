@@ -185,7 +185,7 @@ async def test_commands_have_a_time_from_the_first_version_that_takes_a_context(
 
 
 @pytest.mark.parametrize("leader", [A, B])
-async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: str) -> None:
+async def test_a_command_that_a_member_cannot_apply_is_refused_immediately(leader: str) -> None:
     """By a newer leader, and by an older one."""
     async with running(Old) as cluster:
         await cluster.start(A, New())
@@ -209,7 +209,7 @@ async def test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_ap
         await eventually(lambda: cluster.totals() == [3, 3, 3])
 
 
-async def test_an_outdated_member_goes_on_storing_and_voting() -> None:
+async def test_an_outdated_member_keeps_storing_and_voting() -> None:
     async with running(New) as cluster:
         await cluster.nodes[A].propose(Add(1))
         old = await cluster.start(C, Old())

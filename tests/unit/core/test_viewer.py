@@ -52,7 +52,7 @@ async def test_it_has_the_times_random_numbers_and_timers_of_the_members() -> No
     assert viewer.state == dice
 
 
-def test_it_goes_on_from_a_snapshot_through_a_forcing() -> None:
+def test_it_continues_from_a_snapshot_through_a_forcing() -> None:
     viewer, data = Viewer(Dice()), StateMachine(Dice([("ann", 1, 2)])).snapshot()
     viewer.restore(Snapshot(7, 1, 1, Configuration(cluster="one"), data))
     viewer.apply([configured(8, Configuration(generation=1, forced_at=99), term=2**52)])

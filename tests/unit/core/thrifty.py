@@ -29,7 +29,7 @@ def leader(
 
 
 def fast_quorum(member: Member) -> str:
-    """Return the members of the fast quorum, or "" if all peers get all entries at once."""
+    """Return the members of the fast quorum, or "" if all peers get all entries immediately."""
     fast = leadership_of(member.raft).thrifty
     assert fast is not None
     return "".join(sorted(fast.members or ()))

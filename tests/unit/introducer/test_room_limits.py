@@ -113,7 +113,7 @@ def test_unread_refusals_fill_the_queue_too() -> None:
     assert refusal(ann) == ("slow_reader", 4011)
 
 
-def test_hundreds_of_slow_readers_can_depart_at_once() -> None:
+def test_hundreds_of_slow_readers_can_depart_concurrently() -> None:
     count = 300  # more than a recursion of several functions each could handle
     server = SimulatedServer(Limits(room_members=1000, queue_frames=count))
     names = [f"{number:016x}" for number in range(count)]

@@ -1,4 +1,4 @@
-"""No acknowledged write is lost: not by `kill -9`, a full disk, or several processes at once."""
+"""No acknowledged write is lost: not by `kill -9`, a full disk, or several concurrent processes."""
 
 import asyncio
 import contextlib
@@ -115,7 +115,7 @@ def test_sqlite_syncs_each_commit(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-async def test_a_keeper_goes_on_after_a_crash_of_postgresql(postgresql: Postgresql) -> None:
+async def test_a_keeper_continues_after_a_crash_of_postgresql(postgresql: Postgresql) -> None:
     def restart() -> None:
         postgresql.crash()
         postgresql.start()

@@ -79,7 +79,7 @@ async def test_replies_come_in_order_and_only_to_the_connection_that_asked(tmp_p
         assert not (await clone.reply(VoteReply)).granted
 
 
-async def test_a_leader_that_leaves_is_forgotten_at_once(tmp_path: Path) -> None:
+async def test_a_leader_that_leaves_is_forgotten_immediately(tmp_path: Path) -> None:
     async with keeper(tmp_path) as server, KeeperClient(server.port, member="bob") as bob:
         await bob.enter()
         assert await bob.expect(Peers) == Peers({})

@@ -57,7 +57,7 @@ ATTEMPTS: dict[str, Attempt] = {
 }
 
 
-@pytest.mark.parametrize("watches", [True, False], ids=["after Watch", "at once"])
+@pytest.mark.parametrize("watches", [True, False], ids=["after Watch", "immediately"])
 async def test_a_changed_viewer_can_do_nothing_else(tmp_path: Path, *, watches: bool) -> None:
     async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
         copy = await ann.enter()

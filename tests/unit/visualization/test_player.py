@@ -21,7 +21,7 @@ def test_an_unknown_address_shows_the_first_lesson() -> None:
     assert read_address(write_address(Address("write"))) == Address("write")
 
 
-def test_a_lesson_stands_still_until_one_goes_on() -> None:
+def test_a_lesson_stands_still_until_it_is_resumed() -> None:
     player = Player(Address("election"))
     assert player.waiting
     assert list(player.run(9.0)) == []

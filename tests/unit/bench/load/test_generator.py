@@ -164,7 +164,7 @@ def test_starting_operations_blocks_the_event_loop_for_one_slice_at_most(
 
 
 def test_answers_that_arrive_without_end_leave_the_event_loop_a_turn_each_slice() -> None:
-    """In a cluster of one member each answer starts an operation that is answered at once."""
+    """In a cluster of one member each answer starts an operation that is answered immediately."""
     run = SimulatedRun(outstanding=64)
     run.cluster.delay = None
     run.cluster.cost = 0.0001

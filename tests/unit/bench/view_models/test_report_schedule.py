@@ -20,7 +20,7 @@ CONNECTED = LinkReport("b", "connected", 1, 7, "direct")
 def schedule() -> ReportSchedule:
     """The last report was sent at second 100."""
     schedule = ReportSchedule()
-    assert schedule.is_due(REPORT, 100, watched=False), "the first report is due at once"
+    assert schedule.is_due(REPORT, 100, watched=False), "the first report is due immediately"
     schedule.sent(REPORT, 100)
     return schedule
 

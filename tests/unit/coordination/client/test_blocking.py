@@ -82,7 +82,7 @@ async def test_threads_can_stop_waiting() -> None:
 
 
 class Interrupted(NodeConnection):
-    """The user interrupts each call, which goes on in the thread of the member."""
+    """The user interrupts each call, which keeps running in the thread of the member."""
 
     def __init__(self, node: Node[Any, Any]) -> None:
         super().__init__(node)

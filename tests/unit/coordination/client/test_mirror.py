@@ -33,7 +33,7 @@ async def test_it_follows_the_keys_with_its_prefix() -> None:
         assert copy["a/2"] == "x", "it has ended"
 
 
-async def test_it_goes_on_when_there_is_a_majority_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_it_continues_when_there_is_a_majority_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """Also if the changes meanwhile are compacted, so that it reads all keys again."""
     monkeypatch.setattr(store, "MAX_EVENTS", 4)
     monkeypatch.setattr(watches, "_RETRY_DELAY", 0.01)

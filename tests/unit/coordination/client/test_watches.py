@@ -1,4 +1,4 @@
-"""Each change arrives once and in order, or the watch raises an error that says how to go on."""
+"""Each change arrives once and in order, or the watch raises an error that says how to continue."""
 
 from __future__ import annotations
 
@@ -125,7 +125,7 @@ class WithoutLeaderOnce(NodeConnection):
 
 
 @pytest.mark.real_clock
-async def test_the_watch_of_a_thread_goes_on_after_an_error() -> None:
+async def test_the_watch_of_a_thread_continues_after_an_error() -> None:
     """A generator would end, and a loop over it as well, without an error."""
     async with member() as node:
         flaky = WithoutLeaderOnce(node)

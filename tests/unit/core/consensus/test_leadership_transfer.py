@@ -50,7 +50,7 @@ def successors(out: Output) -> list[NodeId]:
 # --- a transfer ---------------------------------------------------------------------------------
 
 
-def test_a_successor_with_the_whole_log_starts_an_election_at_once() -> None:
+def test_a_successor_with_the_whole_log_starts_an_election_immediately() -> None:
     member = leader()
     out = transfer(member, "c")
     assert sent(out, TimeoutNow) == [TimeoutNow(member.raft.term)]
@@ -136,7 +136,7 @@ def test_a_removed_leader_hands_over_to_a_connected_voter() -> None:
     assert (member.raft.role, member.raft.removed) == (Role.FOLLOWER, True)
 
 
-def test_a_removed_leader_without_connected_voters_steps_down_at_once() -> None:
+def test_a_removed_leader_without_connected_voters_steps_down_immediately() -> None:
     assert removed_leader("").raft.role is Role.FOLLOWER
 
 

@@ -84,7 +84,7 @@ def test_a_new_commit_index_waits_for_another_write() -> None:
     assert member.step(after=SAVE_DELAY).write is None
 
 
-def test_a_member_that_is_about_to_stop_writes_a_new_commit_index_at_once() -> None:
+def test_a_member_that_is_about_to_stop_writes_a_new_commit_index_immediately() -> None:
     member = follower()
     assert member.step(StepDown()).write is None
     member.receive("b", append(3, 3, 1, commit=2))
@@ -202,7 +202,7 @@ def test_a_late_step_does_all_that_was_due(make: Callable[[], Member]) -> None:
     assert member.now < member.out.deadline <= member.now + 2.0 or member.out.deadline == inf
 
 
-# --- Which entries are durable while writes are under way ----------------------------------------
+# --- Which entries are durable while writes are in flight ----------------------------------------
 
 
 def pending() -> PendingWrites:

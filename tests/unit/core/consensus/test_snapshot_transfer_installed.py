@@ -129,7 +129,7 @@ def test_a_snapshot_in_a_newer_format_is_reported_and_not_received_again() -> No
 
 
 def test_a_snapshot_above_the_quota_is_received() -> None:
-    """Otherwise this member would stay behind for ever."""
+    """Otherwise this member would stay behind forever."""
     member = Member([1, 1], config=Config(quota_bytes=10_000))
     large = replace(SNAPSHOT, data=bytes(100_000))
     member.receive("b", chunk(0, 200_000, encoded=prepare_snapshot(large)))

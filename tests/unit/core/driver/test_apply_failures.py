@@ -1,4 +1,4 @@
-"""A state that cannot apply an entry stays as it is, while its member goes on."""
+"""A state that cannot apply an entry stays as it is, while its member continues."""
 
 import pytest
 from msgspec.structs import replace

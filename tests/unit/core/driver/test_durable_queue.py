@@ -99,7 +99,7 @@ def test_a_batch_is_repeated_until_it_is_applied_but_not_without_a_leader() -> N
 # --- restarts -----------------------------------------------------------------------------------
 
 
-def test_a_restart_repeats_the_batch_under_way_and_then_sends_the_others() -> None:
+def test_a_restart_repeats_the_batch_in_flight_and_then_sends_the_others() -> None:
     rig = QueueRig()
     before = rig.propose("a", "b")
     rig.add("c")
@@ -166,7 +166,7 @@ def test_a_command_of_a_clone_is_not_applied_again(*, expires: bool) -> None:
     assert isinstance(rig.results[-1], OutcomeUnknown) is expires
 
 
-def test_a_snapshot_can_contain_the_batch_under_way() -> None:
+def test_a_snapshot_can_contain_the_batch_in_flight() -> None:
     rig = QueueRig()
     rig.machine.apply(rig.propose("a").data)
     rig.add("b")
@@ -202,7 +202,7 @@ def test_a_lost_removal_repeats_nothing() -> None:
 # --- refused commands ---------------------------------------------------------------------------
 
 
-def test_a_refused_command_stays_until_it_is_discarded_and_others_go_on() -> None:
+def test_a_refused_command_stays_until_it_is_discarded_and_others_continue() -> None:
     rig = QueueRig()
     rig.apply(rig.propose("bad", "a"))
     assert rig.texts == ["a"]

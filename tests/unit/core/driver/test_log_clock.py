@@ -43,7 +43,7 @@ class Member:
 
 
 @pytest.mark.parametrize("wall", [WALL, 0.0, -5.0, nan, inf, -inf, 1e300])
-def test_the_time_goes_on_from_a_log_that_is_ahead_of_the_wall_clock(wall: float) -> None:
+def test_the_time_continues_from_a_log_that_is_ahead_of_the_wall_clock(wall: float) -> None:
     time = Member(log=WALL + YEARS, wall=wall).time_after(10)
     assert time - (WALL + YEARS) == pytest.approx(10, abs=0.02)
 
@@ -58,7 +58,7 @@ def test_a_timer_of_30_seconds_ends_10_seconds_after_a_reload_at_20() -> None:
     assert member.time_after(0) >= WALL + 30
 
 
-def test_a_timer_that_stays_due_is_proposed_again_but_not_at_once() -> None:
+def test_a_timer_that_stays_due_is_proposed_again_but_not_immediately() -> None:
     member = Member(log=WALL, wall=WALL, timer=WALL)
     assert member.wait_for_proposal() == 0
     assert member.clock.deadline == Config().retry_interval

@@ -40,7 +40,7 @@ def test_a_greeting_says_what_the_other_cluster_has() -> None:
     assert rig.driver.peer_headers.other_clusters == {"b": OtherCluster("c2", 5, 99)}
     assert rig.to("b") == [Greeting(3, 0)], "the peer may not know yet that this cluster exists"
     rig.deliver("b", Greeting(5, 99), Header("c2"))
-    assert rig.to("b") == [], "two greetings must not follow each other for ever"
+    assert rig.to("b") == [], "two greetings must not follow each other forever"
     rig.driver.put(PeersChanged(frozenset("c")))
     assert rig.driver.peer_headers.other_clusters == {}
 

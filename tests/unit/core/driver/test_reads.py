@@ -47,7 +47,7 @@ def test_reads_of_the_same_step_share_a_request() -> None:
     assert client.answers == [[None], [None], [None]]
 
 
-def test_while_many_requests_are_under_way_new_reads_wait() -> None:
+def test_while_many_requests_are_in_flight_new_reads_wait() -> None:
     client = Client()
     for _ in range(MAX_REQUESTS):
         client.read()

@@ -82,7 +82,7 @@ def test_a_client_that_has_left_is_told_nothing() -> None:
 
 
 def test_a_client_may_leave_while_it_is_told_something() -> None:
-    """The member ends the connection of a client that does not read. It goes on itself."""
+    """The member ends the connection of a client that does not read. The member keeps running."""
     rig = Rig("abc").lead()
     client, other = Client("client", rig), Client("other", rig, first=200)
     client.put("k", "l")

@@ -87,7 +87,7 @@ def test_clients_that_always_propose_again_do_not_keep_the_pump_running() -> Non
 
     repeat(None)
     count = len(answers)
-    assert rig.driver.deadline == rig.now, "the next run is due at once"
+    assert rig.driver.deadline == rig.now, "the next run is due immediately"
     rig.driver.tick()
     assert len(answers) > count > 1
 
@@ -252,7 +252,7 @@ def test_a_bug_halts_the_member(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Otherwise it would go on with the next entry, and differ from the others."""
+    """Otherwise it would continue with the next entry, and differ from the others."""
 
     def interrupt(_state: object, _command: object) -> None:
         raise KeyboardInterrupt

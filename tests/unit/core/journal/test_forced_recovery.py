@@ -1,4 +1,4 @@
-"""A cluster that has lost its majority for ever continues from one survivor."""
+"""A cluster that has lost its majority permanently continues from one survivor."""
 
 import logging
 from contextlib import AsyncExitStack

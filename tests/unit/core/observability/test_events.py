@@ -115,7 +115,7 @@ def test_this_member_recovers() -> None:
     assert MemberRecovered("a") in changes.poll()
 
 
-def test_the_only_member_recovers_at_once() -> None:
+def test_the_only_member_recovers_immediately() -> None:
     changes = Changes(Rig("a", incarnation=Incarnation(1, True, 1)).driver)
     assert changes.poll() == [MemberRecovered("a")]
     assert changes.poll() == []

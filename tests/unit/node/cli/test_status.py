@@ -69,7 +69,7 @@ def test_wait_ends_with_its_timeout_at_a_frozen_member(
     with socket.socket(socket.AF_UNIX) as frozen, socket_address(tmp_path) as address:
         frozen.bind(address)
         frozen.listen()
-        reset = threading.Timer(60, frozen.close)  # Ends a command that would wait for ever.
+        reset = threading.Timer(60, frozen.close)  # Ends a command that would wait forever.
         reset.start()
         code = main(["wait", "--data", str(tmp_path), "--timeout", "0.05"])
         reset.cancel()

@@ -16,7 +16,7 @@ KEY = "0123456789abcdef" * 2
 
 
 class Members:
-    """A cluster. Each member can be stopped by itself."""
+    """A cluster. Each member can be stopped individually."""
 
     def __init__(self) -> None:
         self.members: list[Member[Any, Any]] = []

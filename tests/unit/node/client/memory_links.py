@@ -77,7 +77,7 @@ class MemoryConnector:
         return client
 
     def break_link(self) -> None:
-        """Lose the connection, and all messages that are under way."""
+        """Lose the connection, and all messages that are in flight."""
         if self._link is not None and self._link.is_open:
             self._link._end("it broke")
             self._link.other._end("it broke")

@@ -74,7 +74,7 @@ async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() ->
             assert await calls.propose_many([]) == []
 
 
-async def test_256_writes_at_once_are_applied_once_each() -> None:
+async def test_256_concurrent_writes_are_applied_once_each() -> None:
     async with cluster() as members, members.client() as client:
         sums = await asyncio.gather(*(Cluster(client).add("n") for _ in range(256)))
         assert sorted(sums) == list(range(1, 257))

@@ -74,7 +74,7 @@ async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFi
 
 
 async def test_a_follower_whose_disk_hangs_is_left() -> None:
-    """It still hears its leader, but applies nothing: a watch would wait there for ever."""
+    """It still hears its leader, but applies nothing: a watch would wait there forever."""
     storages = [SlowStorage() for _ in range(3)]
     config = Config(storage_timeout=1.0)
     addresses: list[str] = []

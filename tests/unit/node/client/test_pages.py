@@ -64,7 +64,7 @@ async def test_pages_are_of_one_revision(then: str, monkeypatch: pytest.MonkeyPa
         client._connector = links
         pages, on_page = [], PendingQueries.on_page
 
-        def change(value: str) -> None:  # At once, which only a single member may do.
+        def change(value: str) -> None:  # Immediately, which only a single member may do.
             node.state.apply(Put("a", value * 20))
             node.state.apply(Put("b", value * 20))
 

@@ -44,7 +44,7 @@ async def servers(tmp_path: Path) -> AsyncIterator[Servers]:
 
 @asynccontextmanager
 async def staying_at(address: str, token: str) -> AsyncIterator[list[str]]:
-    """Connect like a changed client, which never leaves by itself. Yield why the link has ended."""
+    """Connect as a modified client that never disconnects. Yield why the connection ended."""
     ends: list[str] = []
     patient = ConnectionSettings(dead_after=3600)
     client = TcpClient(ClientToken(token), address, settings=patient)
@@ -272,7 +272,7 @@ async def test_a_record_that_is_no_token_does_not_keep_others_from_ending() -> N
 
 
 @pytest.mark.slow
-async def test_tokens_that_are_made_at_once_leave_room_for_a_new_key() -> None:
+async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key() -> None:
     async with cluster(3) as members:
         stores = [member.tokens for member in members.members]
         large = Rights(read=("x" * 40_000,))

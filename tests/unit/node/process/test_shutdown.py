@@ -23,7 +23,7 @@ from wraft.node.process.member_process import Shutdown
         ({"error": "a clone", "error_type": "Superseded"}, ExitCode.SUPERSEDED),
     ],
 )
-async def test_the_process_ends_when_the_member_stops_by_itself(
+async def test_the_process_ends_when_the_member_stops_on_its_own(
     changes: dict[str, Any], code: ExitCode
 ) -> None:
     shutdown = Shutdown()
@@ -45,7 +45,7 @@ async def test_a_requested_stop_is_not_an_error(caplog: pytest.LogCaptureFixture
     assert shutdown.exit_code is ExitCode.DONE
 
 
-async def test_the_process_goes_on_if_the_disk_refused_a_write() -> None:
+async def test_the_process_continues_if_the_disk_refused_a_write() -> None:
     shutdown = Shutdown()
     shutdown.on_status(make_status(error="the disk is full", error_type="StorageFailed"))
     assert shutdown.exit_code is ExitCode.FAILED

@@ -210,7 +210,7 @@ async def test_a_member_that_stops_closes_idle_links(tmp_path: Path, server: Con
             await member.call(GetState(1))
 
 
-async def test_a_damaged_data_directory_is_an_error_at_once(tmp_path: Path) -> None:
+async def test_a_damaged_data_directory_fails_immediately(tmp_path: Path) -> None:
     (tmp_path / "member.json").write_text("nonsense")
     with pytest.raises(NotConnected, match="damaged"):
         async with Client(data_directory=tmp_path, timeout=1):

@@ -154,7 +154,7 @@ def writes(name: str, lease: int) -> list[Any]:
 
 
 def reads(name: str) -> list[Any]:
-    """Each kind of query about this name. All have an answer at once."""
+    """Each kind of query about this name. All have an answer immediately."""
     return [
         q.GetEntry(name),
         q.GetEntries(name),

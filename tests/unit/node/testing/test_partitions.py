@@ -57,7 +57,7 @@ async def test_a_partition_loses_messages_unnoticed_until_it_heals(
     members: list[Member], partitions: Partitions
 ) -> None:
     a, b, c = members
-    assert a.send("b", b"under way")
+    assert a.send("b", b"in flight")
     partitions.split([["a"], ["b", "c"]])
     assert a.send("b", b"lost")
     assert b.send("c", b"same group")

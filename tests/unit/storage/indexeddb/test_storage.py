@@ -32,7 +32,7 @@ async def test_records_that_wait_share_a_transaction() -> None:
     page.put(*records(100))
     committed = await settled(databases)
     assert list(page.answers.values()) == [None] * 100
-    # The first record starts a transaction at once. All others wait for it.
+    # The first record starts a transaction immediately. All others wait for it.
     # Each one looks for blocks of other windows, and adds one.
     assert [transaction.request_count for transaction in committed] == [2, 2]
     assert (await loaded(databases)).records == records(100)

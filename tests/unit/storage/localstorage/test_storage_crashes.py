@@ -169,7 +169,7 @@ def test_a_crash_at_each_change_of_a_checkpoint() -> None:
         for record in records:
             append(machine.storage, record)
         machine.area.quota = machine.area.used
-        if not machine.crashes(changes, lambda: checkpoint(machine.storage, b"all" * 200)):  # noqa: B023  called at once
+        if not machine.crashes(changes, lambda: checkpoint(machine.storage, b"all" * 200)):  # noqa: B023  called immediately
             break
         outcomes.append(machine.restart())
     else:

@@ -1,6 +1,6 @@
 """A member's process that forks a child and ends, for `test_forks.py`. Started with a file.
 
-The child goes on until standard input ends, and then ends as a program does, not by `os._exit`.
+The child continues until standard input ends, and then ends as a program does, not by `os._exit`.
 Further arguments:
 
 - `opened` or `loaded`: the storage's state when the process forks

@@ -34,7 +34,7 @@ async def loaded(path: Path) -> Journal:
 
 
 async def append(storage: SqliteStorage, *records: bytes) -> Exception | None:
-    """Append all records at once. Return the first error."""
+    """Append all records concurrently. Return the first error."""
     answers = [asyncio.get_running_loop().create_future() for _ in records]
     for record, answer in zip(records, answers, strict=True):
         storage.append(record, answer.set_result)

@@ -93,7 +93,7 @@ async def test_an_error_fails_all_later_writes(path: Path) -> None:
         count = len(found)
         assert isinstance(first, StorageFull)
         assert await append(storage, b"small") is first
-        assert await append(storage, b"two", b"at once") is first
+        assert await append(storage, b"two", b"immediately") is first
         assert len(found) == count, "no later write is attempted"
 
 

@@ -47,7 +47,7 @@ def prompt(*steps: FakeMember) -> Promptness:
     return invariant
 
 
-def test_a_leader_that_is_not_thrifty_sends_at_once() -> None:
+def test_a_leader_that_is_not_thrifty_sends_immediately() -> None:
     before = leads(1, 0.0, {"b": follows(1, 2), "c": follows(1, 2)}, Config())
     with pytest.raises(InvariantViolated, match="has not sent entry 2 to c"):
         prompt(before, leads(2, 1.0, {"b": follows(1, 3), "c": follows(1, 2)}, Config()))
@@ -71,7 +71,7 @@ def test_a_thrifty_leader_delays_new_entries_for_thrifty_delay_at_most() -> None
         )
 
 
-def test_older_entries_are_sent_at_once() -> None:
+def test_older_entries_are_sent_immediately() -> None:
     before = leads(2, 0.0, {"b": follows(2, 3), "c": follows(1, 3)})
     with pytest.raises(InvariantViolated, match="has not sent entry 2 to c"):
         prompt(before, leads(3, 1.0, {"b": follows(2, 4), "c": follows(1, 2)}))

@@ -34,7 +34,7 @@ class TappedKeeper:
         self.traffic: list[bytes] = []
         """All frames, of both directions."""
         self.tamper: Tamper = lambda frame: [frame]
-        """Returns what is sent in place of a frame."""
+        """Returns what is sent instead of a frame."""
         self.links: list[_Link] = []
         self._options = {
             "limits": LIMITS,

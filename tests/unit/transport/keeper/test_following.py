@@ -118,7 +118,7 @@ async def test_it_is_live_with_two_of_three_keepers_and_connects_again(room: Roo
 
 
 @pytest.mark.slow
-async def test_it_goes_on_when_keeping_is_turned_on_and_off(room: Room) -> None:
+async def test_it_continues_when_keeping_is_turned_on_and_off(room: Room) -> None:
     await room.add_keeper()
     async with watch(room) as watcher, room.visit("ann", bootstrap=True) as ann:
         await ann.node.propose("milk")

@@ -81,7 +81,7 @@ async def test_two_addresses_of_one_keeper_have_one_vote(room: Room) -> None:
         await eventually(lambda: bob.received)
 
 
-async def test_writes_go_on_when_the_keeper_is_back(room: Room) -> None:
+async def test_writes_continue_when_the_keeper_is_back(room: Room) -> None:
     await room.begin("milk")
     async with room.visit("bob") as bob:
         await bob.node.propose("eggs")

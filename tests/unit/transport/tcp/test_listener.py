@@ -37,7 +37,7 @@ async def test_connections_are_accepted_until_it_is_closed(host: str) -> None:
         await asyncio.open_connection(places[0], listener.port)
 
 
-async def test_an_accepted_connection_sends_small_messages_at_once() -> None:
+async def test_an_accepted_connection_sends_small_messages_immediately() -> None:
     """With Nagle's algorithm, the second of two messages would wait 40 ms for a delayed ACK."""
     no_delay: asyncio.Future[int] = asyncio.get_running_loop().create_future()
 

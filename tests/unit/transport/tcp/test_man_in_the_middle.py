@@ -26,7 +26,7 @@ Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 @asynccontextmanager
 async def attacker(certificates: Certificates, handle: Handle) -> AsyncIterator[str]:
-    """Accept connections in place of a member. Yield the address."""
+    """Accept connections instead of a member. Yield the address."""
     tasks: set[asyncio.Task[None]] = set()
 
     async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -24,7 +24,7 @@ def add(pending: PendingConnections, *hosts: str) -> list[Any]:
     return connections
 
 
-def test_the_oldest_connection_of_the_busiest_address_gives_way() -> None:
+def test_the_oldest_connection_of_the_busiest_address_is_evicted() -> None:
     pending = PendingConnections(4)
     member, first, second, third = add(pending, "192.0.2.1", *["192.0.2.9"] * 3)
     add(pending, "192.0.2.9", "192.0.2.9")

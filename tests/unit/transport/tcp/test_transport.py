@@ -26,7 +26,7 @@ async def test_one_known_address_is_enough(start: StartMember) -> None:
     await check_messages(first, *others)
 
 
-async def test_members_that_connect_to_each_other_at_once_keep_one_connection(
+async def test_members_that_connect_to_each_other_concurrently_keep_one_connection(
     start: StartMember,
 ) -> None:
     for _ in range(10):
@@ -42,7 +42,7 @@ async def test_members_that_connect_to_each_other_at_once_keep_one_connection(
         await two.transport.stop()
 
 
-async def test_a_killed_process_is_lost_at_once(start: StartMember) -> None:
+async def test_a_killed_process_is_lost_immediately(start: StartMember) -> None:
     """Silence ends no link here: the others learn it from the closed connection."""
     one, two = await start(1), await start(2)
     addresses = f"{one.address},{two.address}"

@@ -48,7 +48,7 @@ def test_a_majority_needs_connected_voters_that_lost_no_data(
     assert is_majority_lost(make_status(**{"leader": None, **changes})) is lost
 
 
-def test_a_new_cluster_is_offered_after_a_while_and_withdrawn_at_once(alone: Status) -> None:
+def test_a_new_cluster_is_offered_after_a_while_and_withdrawn_immediately(alone: Status) -> None:
     watch = MajorityWatch(lambda: None)
     for status, now, offers in (
         (alone, 100.0, False),

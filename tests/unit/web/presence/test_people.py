@@ -15,7 +15,7 @@ from wraft.web.presence import MARK, Announcement, People
 
 
 class Room:
-    """Connected windows with one leader. Messages arrive at once, unless they are lost."""
+    """Connected windows with one leader. Messages arrive immediately, unless they are lost."""
 
     def __init__(self) -> None:
         self.people: dict[str, People] = {}
@@ -156,7 +156,7 @@ def test_a_new_leader_is_told_again(room: Room) -> None:
     assert room.people["a"].others[1].activity == "lost with the old leader"
 
 
-def test_a_made_up_colour_gives_way_to_one_that_was_here_before() -> None:
+def test_a_made_up_colour_yields_to_one_that_was_here_before() -> None:
     room = Room()
     first, second = room.join("a", colour=3), room.join("b", colour=3)
     assert first.profile.colour == 3

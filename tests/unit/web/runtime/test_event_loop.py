@@ -45,7 +45,7 @@ class PageLoop(FastLoop):
 
     def page_turn(self) -> None:
         """Deliver the message."""
-        assert self.messages == 1, "at most one message is under way"
+        assert self.messages == 1, "at most one message is in flight"
         self.messages = 0
         self._message_came()
 

@@ -25,7 +25,7 @@ def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
 
     monkeypatch.setattr(new_link, "lock_member", hold)
     yield held
-    assert sorted(held) == sorted(released), "another tab can go on"
+    assert sorted(held) == sorted(released), "another tab can continue"
 
 
 @pytest.fixture

@@ -170,7 +170,7 @@ async def test_a_new_window_continues_as_the_member_of_the_closed_one(durability
     await task
 
 
-async def test_new_data_can_be_changed_at_once_which_asks_the_browser_to_keep_it(
+async def test_new_data_can_be_changed_immediately_which_asks_the_browser_to_keep_it(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     browser = Browser(target_size=3)
@@ -211,7 +211,7 @@ async def test_a_newcomer_shows_the_state_of_a_device_without_a_majority() -> No
     for one in tasks:
         await one.shows("saving", "Any one can be closed.")
     await first.app.member.propose(Add(7))
-    for one in (second, third):  # at once, so that neither hands anything over
+    for one in (second, third):  # together, so that neither hands anything over
         one.display.node.halt(Stopped("it has crashed"))
     await first.until(lambda: first.app.member.status.leader is None)
     tasks[newcomer] = await newcomer.run(bootstrap=False)

@@ -134,7 +134,7 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
 
 
 @pytest.mark.slow
-async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None:
+async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
     leader, closings = ann.display.node, set[bytes | None]()
     leader.observe_status(lambda _: closings.add(leader.admin.metadata.get(CLOSED)))
@@ -153,7 +153,7 @@ async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None
     "owner, step",
     [(Admin, "set_metadata"), (Admin, "prepare_successor"), (NewLink, "_move_changes")],
 )
-async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
+async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
     devices: Devices, monkeypatch: pytest.MonkeyPatch, owner: type, step: str
 ) -> None:
     bob, ann, cat = await meet(devices, 3, target_size=3)

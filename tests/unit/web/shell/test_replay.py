@@ -27,7 +27,7 @@ async def explains(device: Browser) -> None:
     assert device.page.screen == "opening"
 
 
-async def test_it_explains_and_goes_on_only_after_a_yes(devices: Devices, edit: Any) -> None:
+async def test_it_explains_and_continues_only_after_a_yes(devices: Devices, edit: Any) -> None:
     device = await devices.add(bootstrap=True)
     await device.app.member.propose(Add(7))
     edit()

@@ -66,8 +66,8 @@ async def member() -> Member:
 
 
 async def test_a_synced_record_waits_for_the_disk_and_others_wait_for_it(member: Member) -> None:
-    member.append(b"at once")
-    assert list(member.results) == [b"first", b"at once"]
+    member.append(b"immediately")
+    assert list(member.results) == [b"first", b"immediately"]
     member.append(b"vote", sync=True)
     member.append(b"behind it")
     member.checkpoint(b"checkpoint")
@@ -75,7 +75,7 @@ async def test_a_synced_record_waits_for_the_disk_and_others_wait_for_it(member:
     member.append(b"last")
     member.databases.held = True
     await turns()
-    assert list(member.results) == [b"first", b"at once"]
+    assert list(member.results) == [b"first", b"immediately"]
     member.databases.release()
     await turns()
     written = [b"vote", b"behind it", b"checkpoint", b"next vote", b"last"]

@@ -92,7 +92,7 @@ def fetch(member: Member, keeper: StoredKeeper) -> Output:
         if not sent(out, FetchLog):
             return out
         out = exchange(member, keeper, out)
-    raise AssertionError("the member fetches for ever")
+    raise AssertionError("the member fetches forever")
 
 
 def elect(member: Member, keeper: StoredKeeper) -> Member:
@@ -260,16 +260,16 @@ def test_a_snapshot_arrives_although_each_chunk_takes_longer_than_an_election_ti
     keepers = [StoredKeeper(entries([2], 2), THREE, name=name) for name in THREE.voters]
     for keeper in keepers:
         keeper.compact(Snapshot(2, 2, 1, THREE, bytes(300)), chunk_bytes=100)
-    under_way = [connect(member, *keepers)]
+    in_flight = [connect(member, *keepers)]
     for _ in range(30):
         replies = [
             (keeper.name, reply)
-            for out in under_way
+            for out in in_flight
             for keeper in keepers
             for reply in keeper.replies_to(out)
         ]
         replies.sort(key=lambda item: isinstance(item[1], FetchReply) and bool(item[1].chunk))
-        under_way = [member.wait(), *(member.receive(*reply) for reply in replies)]
+        in_flight = [member.wait(), *(member.receive(*reply) for reply in replies)]
         keepers.append(keepers.pop(0))
         if member.raft.snapshot is not None:
             return

@@ -49,7 +49,7 @@ def test_a_leader_is_idle_when_nothing_has_happened_for_a_while() -> None:
     assert (member.raft.idleness.is_idle, next_heartbeat(member)) == (True, IDLE)
 
 
-def test_all_members_are_told_at_once() -> None:
+def test_all_members_are_told_immediately() -> None:
     """Learners, too, which do not get each heartbeat."""
     for heartbeats in range(10, 14):
         member = settled(config=Config(idle_after=heartbeats * HEARTBEAT))

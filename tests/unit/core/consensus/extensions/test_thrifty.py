@@ -1,4 +1,4 @@
-"""A thrifty leader sends new entries to a fast quorum at once, and to the others in batches."""
+"""A thrifty leader sends new entries to a fast quorum immediately, and to the others in batches."""
 
 from math import inf
 

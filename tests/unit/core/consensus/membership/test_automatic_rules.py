@@ -1,4 +1,4 @@
-"""How a cluster grows by itself, and replaces members that have lost their storages."""
+"""How a cluster grows automatically, and replaces members that have lost their storages."""
 
 from typing import Any
 

@@ -59,7 +59,7 @@ def test_a_removed_leader_counts_until_it_has_handed_over() -> None:
     assert member.receive("b", TimeoutNow(3)).role is Role.CANDIDATE
 
 
-def test_two_members_that_removed_each_other_do_not_notify_each_other_for_ever() -> None:
+def test_two_members_that_removed_each_other_do_not_notify_each_other_forever() -> None:
     """The survivor of a recovery may have been removed by entries that it never got."""
     survivor = Member([1], configuration=replace(of("a"), tombstones=("b", "c")), term=NEW)
     survivor.wait()
@@ -213,7 +213,7 @@ def test_an_old_member_cannot_join_a_newer_generation(message: Message, has_entr
     assert (member.raft.removed, member.raft.term) == (True, 3)
 
 
-def test_a_member_that_leads_a_newer_generation_is_believed_at_once() -> None:
+def test_a_member_that_leads_a_newer_generation_is_believed_immediately() -> None:
     member = follower()
     member.receive("c", append(NEW, 3, 1, [NEW]))
     assert (member.raft.removed, member.raft.term) == (True, 3)

@@ -45,14 +45,14 @@ def test_a_frame_can_arrive_before_the_report_that_the_channel_is_open() -> None
     assert one.connected == two.connected == 1
 
 
-def test_messages_can_be_sent_only_when_connected_and_then_at_once() -> None:
+def test_messages_can_be_sent_only_when_connected_and_then_immediately() -> None:
     one, two = make_ends()
     one.link.on_opened()
     assert not any(map(one.link.send, [b"", b"early", LARGE]))
-    one.first_message = two.first_message = b"at once"
+    one.first_message = two.first_message = b"immediately"
     two.link.on_opened()
     exchange(one, two)
-    assert one.delivered == two.delivered == [b"at once"]
+    assert one.delivered == two.delivered == [b"immediately"]
 
 
 @given(st.lists(st.tuples(st.booleans(), st.booleans()), max_size=5))

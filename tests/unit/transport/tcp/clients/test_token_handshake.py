@@ -190,7 +190,7 @@ async def test_no_proof_is_sent_that_is_not_bound_to_its_connection(
 
 
 async def test_without_a_certificate_nobody_becomes_a_member(start: StartMember) -> None:
-    """Not even with the proof of a member, neither in place of a token nor after one."""
+    """Not even with the proof of a member, neither instead of a token nor after one."""
     member = await start(1)
     serve(member, Verdict.ACCEPTED, VERIFIER)
     async with stranger(member) as connection:

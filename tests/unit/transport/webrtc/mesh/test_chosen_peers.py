@@ -54,7 +54,7 @@ def test_learners_are_connected_to_the_voters_only() -> None:
 
 
 @pytest.mark.parametrize("name", [LEARNERS[0], LEARNERS[-1]])
-def test_the_voters_connect_to_a_new_member_at_once(name: str) -> None:
+def test_the_voters_connect_to_a_new_member_immediately(name: str) -> None:
     network = SimulatedNetwork()
     for other in NAMES:
         if other != name:

@@ -100,7 +100,7 @@ def test_a_dropped_link_is_made_again() -> None:
     check_messages(one, two)
 
 
-def test_a_stopped_member_is_lost_at_once_and_calls_nothing_any_more() -> None:
+def test_a_stopped_member_is_lost_immediately_and_calls_nothing_any_more() -> None:
     network = SimulatedNetwork()
     one, two, three = connect(network, ONE, TWO, THREE)
     events = len(two.events)

@@ -17,7 +17,7 @@ def break_silently(member: SimulatedMember) -> None:
     member.socket.is_open = False
 
 
-def test_the_next_attempt_begins_at_once() -> None:
+def test_the_next_attempt_begins_immediately() -> None:
     network = SimulatedNetwork()
     one = SimulatedMember(network, ONE).start()
     network.introducer.is_up = False
@@ -64,7 +64,7 @@ def test_a_member_that_was_only_idle_keeps_its_websocket() -> None:
     assert one.socket is socket
 
 
-def test_a_refused_or_stopped_member_does_not_connect_at_once() -> None:
+def test_a_refused_or_stopped_member_does_not_connect_immediately() -> None:
     network = SimulatedNetwork()
     refused, stopped = connect(network, ONE, TWO)
     refused.socket.deliver({"type": "refused", "code": "room_full", "message": "!", "fatal": True})

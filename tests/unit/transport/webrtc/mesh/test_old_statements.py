@@ -98,15 +98,17 @@ def _frames_made_of(sender: str, frame: dict[str, Any]) -> Iterator[tuple[str, o
 
 
 @each_way
-@pytest.mark.parametrize("at_once", [False, True], ids=["while connected", "before they meet"])
-def test_starts_that_the_journals_have_forgotten_make_no_clones(way: str, at_once: bool) -> None:
+@pytest.mark.parametrize("immediately", [False, True], ids=["while connected", "before they meet"])
+def test_starts_that_the_journals_have_forgotten_make_no_clones(
+    way: str, immediately: bool
+) -> None:
     cluster = Cluster(way)
     for _ in range(MAX_NONCES):
         for name in NAMES:
             cluster.open(name)
     for member in cluster.members.values():
         member.start()
-    cluster.network.clock.run_for(0.006 if at_once else 30)
+    cluster.network.clock.run_for(0.006 if immediately else 30)
     cluster.repeat_everything()
     cluster.check_unharmed()
 
@@ -141,7 +143,7 @@ def test_a_member_that_was_opened_often_without_a_network_is_no_clone(
 
 
 @pytest.mark.parametrize("code", ["replaced", "superseded", "bad_protocol", "bad_frame", "other"])
-def test_no_refusal_keeps_a_member_from_the_introducer_for_good(code: str) -> None:
+def test_no_refusal_keeps_a_member_from_the_introducer_permanently(code: str) -> None:
     cluster = Cluster("introducer")
     one = cluster.members[ONE]
     one.socket.deliver({"type": "refused", "code": code, "message": "!", "fatal": True})

@@ -99,7 +99,7 @@ def test_leave_is_final() -> None:
 # ------------------------------------------------------------------------------------- reconnecting
 
 
-def test_it_reconnects_for_ever_with_growing_delays() -> None:
+def test_it_reconnects_forever_with_growing_delays() -> None:
     client = make_joined()
     now = RESET_BACKOFF_AFTER
     assert states(client.on_closed(now)) == [IntroducerState.CONNECTING]

@@ -93,7 +93,7 @@ class TransportConformance:
                 "a payload arrived that was never sent"
             )
 
-    async def test_many_payloads_can_be_sent_at_once(self) -> None:
+    async def test_many_payloads_can_be_sent_concurrently(self) -> None:
         """``send`` returns False for payloads that do not currently fit."""
         async with await self._network(2) as network:
             sender, receiver = await network.start()
