@@ -27,12 +27,18 @@ def readme(package: str, language: str = "python") -> list[str]:
 @pytest.mark.nightly
 @pytest.mark.parametrize(
     "packages",
-    ["wraft-core", "wraft-introducer", "wraft-transport-tcp", "wraft-storage-sqlite wraft-core"],
+    [
+        "wraft-core",
+        "wraft-introducer",
+        "wraft-transport-tcp",
+        "wraft-transport-webrtc[native] wraft-introducer",
+        "wraft-storage-sqlite wraft-core",
+    ],
 )
 def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Install) -> None:
     package, *beside = packages.split()
     environment = install(package, *beside)
-    for program in readme(package):
+    for program in readme(package.partition("[")[0]):
         environment.python(program)
 
 
@@ -140,27 +146,6 @@ asyncio.run(main())
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 
 assert durability_of(new_key(Durability.DISK)) is Durability.DISK
-""",
-    "wraft-transport-webrtc[native] wraft-introducer": """
-import asyncio
-from wraft import introducer
-from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.webrtc.native.transport import NativeTransport
-
-async def main():
-    key = new_key(Durability.DISK)
-    async with introducer.serve("127.0.0.1", 0) as server:
-        a, b = [NativeTransport(server.url, key) for _ in range(2)]
-        received, connected = asyncio.Queue(), asyncio.Event()
-        await a.start("1" * 16, lambda *message: None, lambda peers: peers and connected.set())
-        await b.start("2" * 16, lambda *message: received.put_nowait(message), lambda peers: None)
-        await connected.wait()
-        assert a.send("2" * 16, b"hello")
-        assert await received.get() == ("1" * 16, b"hello")
-        await a.stop()
-        await b.stop()
-
-asyncio.run(main())
 """,
 }
 

@@ -64,6 +64,15 @@ async def test_the_first_change_stores_a_copy_and_a_visit_does_not(devices: Devi
     await has_total(await devices.add(), 7)
 
 
+async def test_the_dialog_says_why_the_keeper_rejects_the_page(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    devices.keepers = (keeper.url.replace("127.0.0.1", "localhost"),)
+    ann = await devices.add(bootstrap=True)
+    await ann.click("invite")
+    await ann.shows("keeping-state", "not configured for the host 'localhost:")
+
+
 @pytest.mark.usefixtures("keeper")
 async def test_a_second_device_gets_an_empty_list_stored(devices: Devices) -> None:
     ann = await devices.add(bootstrap=True)

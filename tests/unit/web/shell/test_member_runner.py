@@ -129,7 +129,7 @@ async def test_a_change_that_the_browser_has_no_space_for_is_made_with_a_warning
 async def test_an_app_that_cannot_draw_does_not_stop_the_member(window: Browser) -> None:
     window.runner.set_route("/broken")
     await window.until(
-        lambda: "an error, and may show too little: no such route." in "".join(window.messages)
+        lambda: "an error, and may be incomplete: no such route." in "".join(window.messages)
     )
     assert await window.app.member.propose(Add(1)) == 1
     window.runner.set_route("/")

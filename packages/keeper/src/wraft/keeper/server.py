@@ -274,7 +274,7 @@ class KeeperServer:
             raise RejectionError(
                 "invalid",
                 f"The keeper is not configured for the host {hello.host[:100]!r}. Tell the owner"
-                " of the site: --keep-host must list every name at which members reach it.",
+                " of the site: add it with --keep-host, or with --domain for wraft web serve.",
             )
         name = bytes.fromhex(frames.room_of(hello.public_key))
         room = self._rooms.get(name) or _Room(name)

@@ -157,7 +157,7 @@ class Document:
         if not isinstance(error, RaftError):  # The user has already seen why a proposal failed.
             _log.error("The app's page has an error", exc_info=error)
             self.messages.show(
-                f"A part of this page has an error, and may show too little: {error_text(error)}. "
+                f"A part of this page has an error, and may be incomplete: {error_text(error)}. "
                 "Nothing is lost."
             )
 

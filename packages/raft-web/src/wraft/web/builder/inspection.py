@@ -39,7 +39,10 @@ def empty_view(app: App, say: Say) -> str:
     process = _run("draw", app)
     if process.returncode:
         reason = process.stderr.strip().rpartition("\n")[2]
-        say(f"{app.name} shows only a progress bar until Python runs: no view was drawn ({reason})")
+        say(
+            f"note: {app.name} will show a progress bar until Python runs, because its view "
+            f"cannot be drawn in advance ({reason})"
+        )
     return process.stdout
 
 

@@ -140,8 +140,8 @@ def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = Fal
     if lacks_release or update == "manual":
         return f"Another device uses a newer version of this page{_OUTDATED[update]}"
     return (
-        "This version of the page cannot read the saved data, so it may show too little. Nothing "
-        "is lost. The page updates automatically when its developer has corrected that."
+        "This version of the page cannot read the saved data, so the view may be incomplete. "
+        "Nothing is lost. The page updates automatically when its developer has corrected that."
     )
 
 

@@ -232,12 +232,12 @@ MESSAGES: Final = (
     Row(
         "the only voter",
         lambda now: now.status.node_id in now.status.voters,
-        Saving(Level.FRAGILE, "Saved on {copies} devices.", "Changes need this one."),
+        Saving(Level.FRAGILE, "Saved on {copies} devices.", "Changes need this device."),
     ),
     Row(
         "the only learner",
         lambda now: now.copies == 2,
-        Saving(Level.FRAGILE, "Saved on 2 devices.", "Changes need the other."),
+        Saving(Level.FRAGILE, "Saved on 2 devices.", "Changes need the other one."),
     ),
     Row(
         "one of several learners",
@@ -343,7 +343,7 @@ def mismatch_notice(status: Status) -> str:
     elif comparison.repairs:
         now = "This device has taken the data of the others."
     else:
-        now = "The data of this device counts."
+        now = "The others will take this device's data."
     return (
         f"The same changes have given different data on different devices. {now} For the app's "
         f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "

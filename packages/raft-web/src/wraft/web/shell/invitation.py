@@ -411,7 +411,8 @@ class Keeping:
         elif status.keepers:
             state = self._expiry()
         elif is_chosen:
-            state = "The server has no copy yet. This page keeps trying to store one."
+            why = next((f"{one.error} " for one in self._transport.keepers if one.error), "")
+            state = f"The server has no copy yet. {why}This page keeps trying to store one."
         # A click also counts on what is checked. With `on_change`, the view decides what that is.
         radio = partial(choice, name="keeping", on_change=lambda _: None)
         choices = h.fieldset(

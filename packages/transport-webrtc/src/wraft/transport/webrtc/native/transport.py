@@ -24,7 +24,7 @@ try:
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]
     raise ModuleNotFoundError(
-        f"NativeTransport needs {missing}: install wraft[webrtc], see docs/how_to/install.md",
+        f"NativeTransport needs {missing}: install wraft-transport-webrtc[native] or wraft[webrtc]",
         name=missing,
     ) from error
 
