@@ -18,6 +18,8 @@ WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 IN_BROWSERS := tests/browser tests/deploy
 # These tests are async, so they cannot share a process with those in which Playwright runs an event loop.
 ON_HOSTS := tests/headless/hosts
+# Chromium lowers the priority of hidden pages, so tests that ran alongside would starve them.
+ALONE := tests/browser/cluster/test_hidden_window.py
 # Even `make -n` executes a line that mentions $(MAKE), which would run the tests on that line.
 SUBMAKE := $(MAKE)
 QUICK := not slow and not nightly
@@ -101,7 +103,8 @@ nightly: python npm browser relays hosts servers ## run all remaining tests and 
 	$(PYTEST) -m "(nightly or hypothesis) and not browser" -n $(WORKERS) \
 	    --hypothesis-profile random --hypothesis-seed $(RUN_SEED) || failed=1; \
 	echo "== Running the nightly tests in real browsers, three at a time"; \
-	$(PYTEST) $(IN_BROWSERS) -m "nightly and browser" -n 3 || failed=1; \
+	$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m "nightly and browser" -n 3 || failed=1; \
+	$(PYTEST) $(ALONE) || failed=1; \
 	$(PYTEST) $(ON_HOSTS) -m browser -n 3 || failed=1; \
 	exit $$failed
 
@@ -111,7 +114,8 @@ flakes: python npm browser relays hosts servers ## find flaky tests by freezing 
 
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## run all browser tests in both Chromium and Firefox; takes an hour
-	@$(PYTEST) $(IN_BROWSERS) -m browser -n 3 --browser chromium --browser firefox
+	@$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m browser -n 3 --browser chromium --browser firefox
+	@$(PYTEST) $(ALONE) --browser chromium --browser firefox
 	@$(PYTEST) $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
 
 .PHONY: quick

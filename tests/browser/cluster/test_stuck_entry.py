@@ -36,8 +36,8 @@ def test_windows_continue_without_a_change_that_recurses_also_while_one_is_close
     expect(one.by_id("question-text")).to_contain_text("is dropped")
     one.by_id("confirm").click()
     expect(one.by_id("total")).to_have_text("1")
-    expect(other.by_id("removed")).to_be_visible()
-    expect(one.by_id("link-offer")).to_be_visible()
+    expect(other.by_id("restored")).to_be_visible()
+    expect(other.by_id("problem")).to_be_hidden()  # Its advice to reload no longer applies.
     other.by_id("rejoin").click()  # A removed device never joins again unasked.
     expect(one.by_id("total")).to_have_text("2")
     closed.open(cluster.fragment)

@@ -33,7 +33,9 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     before = int(fact(running, "commit-index"))
     running.get_by_test_id("add-1").click()
     expect(running.get_by_test_id("total")).to_have_text("2")
-    expect(running.get_by_test_id("commit-index")).to_have_text(str(before + 1))
+    # The index can grow by more than one, because the leader also appends entries of its own.
+    expect(running.get_by_test_id("commit-index")).not_to_have_text(str(before))
+    assert int(fact(running, "commit-index")) > before
     expect(running.get_by_test_id("leader")).to_have_text(fact(running, "node-id"))
     size = re.compile(r"^[\d.]+ K?B of [\d.]+ [MGT]B$")
     expect(running.get_by_test_id("storage-used")).to_have_text(size)

@@ -255,7 +255,7 @@ class MemberDisplay:
 
     def _outdated_notice(self, status: Status) -> str:
         error = self._borrowed and self._borrowed.error
-        if status.state_error is None and error is None:
+        if status.removed_by_recovery or (status.state_error is None and error is None):
             return ""
         if status.comparison.replay_differs:
             return f"For the app's developer: {status.state_error}."
