@@ -3,8 +3,8 @@
 The cluster key is a cluster's only secret, and anyone who knows it can join. The introducer and the
 storage see only derived names, which do not reveal it.
 
-The key's first digit encodes the durability of the cluster's browser windows, so all members agree
-on it without communicating, and it never changes.
+The key's first digit encodes the cluster's `Durability` and its `Kind`, so all members agree on
+both without communicating, and neither ever changes.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ from urllib.parse import unquote
 from msgspec import Struct
 
 KEY_DIGITS: Final = 32
-"""The length of a cluster key in hexadecimal digits: one durability bit and 127 random bits."""
+"""The length of a cluster key in hexadecimal digits. Of its 128 bits, 126 are random."""
+
+_BROWSER_BIT: Final = 8
+_KEPT_BIT: Final = 4
 
 LINK_QUERY: Final = "?shared"
 """Precedes the `#` in an invite link, so that the page can tell when the key has been cut off."""
@@ -54,6 +57,15 @@ class Durability(StrEnum):
     BROWSER = "browser"
     """In localStorage, which is faster. If the browser is killed, the last few seconds may be lost.
     The window detects this and recovers from the majority (`docs/explanation/durability.md`)."""
+
+
+class Kind(StrEnum):
+    """Who stores a cluster's log and votes. To change it, copy the state to a new key."""
+
+    DEVICES = "devices"
+    """Only the members, so a write needs a majority of their voters. Keepers at most relay."""
+    KEPT = "kept"
+    """Keepers, which store an encrypted log, so a member can write while no other is online."""
 
 
 class ViewKey(Struct, frozen=True):
@@ -100,14 +112,17 @@ class InvalidInvitationError(ValueError):
     """A text contains no usable cluster key. The message tells the user what to paste instead."""
 
 
-def new_key(durability: Durability) -> str:
-    """Generate the key for a new cluster with the given durability.
+def new_key(durability: Durability = Durability.DISK, kind: Kind = Kind.DEVICES) -> str:
+    """Generate the key for a new cluster.
 
-    :raises ValueError: `durability` is not a `Durability`.
+    :raises ValueError: `durability` is not a `Durability`, or `kind` is not a `Kind`.
     """
-    first = 1 if Durability(durability) is Durability.BROWSER else 0
-    bits = 4 * KEY_DIGITS - 1
-    return f"{first << bits | secrets.randbits(bits):0{KEY_DIGITS}x}"
+    first = secrets.randbelow(_KEPT_BIT)
+    if Durability(durability) is Durability.BROWSER:
+        first |= _BROWSER_BIT
+    if Kind(kind) is Kind.KEPT:
+        first |= _KEPT_BIT
+    return f"{first:x}{secrets.token_hex(KEY_DIGITS // 2)[1:]}"
 
 
 def is_key(value: object) -> bool:
@@ -120,9 +135,21 @@ def durability_of(key: str) -> Durability:
 
     :raises ValueError: it is not a cluster key.
     """
+    return Durability.BROWSER if _first_digit(key) & _BROWSER_BIT else Durability.DISK
+
+
+def kind_of(key: str) -> Kind:
+    """Return the kind of a cluster: a first digit from 4 to 7 or from c to f means `KEPT`.
+
+    :raises ValueError: it is not a cluster key.
+    """
+    return Kind.KEPT if _first_digit(key) & _KEPT_BIT else Kind.DEVICES
+
+
+def _first_digit(key: str) -> int:
     if not is_key(key):
         raise ValueError(f"not a cluster key: a key has {KEY_DIGITS} hexadecimal digits")
-    return Durability.BROWSER if int(key[0], 16) >= 8 else Durability.DISK
+    return int(key[0], 16)
 
 
 def key_bytes(key: str) -> bytes:
