@@ -67,7 +67,7 @@ def main() -> None:
         keeper.start("--keep", str(Path(folder) / "keeper"))
         try:
             addresses = {"introducer": keeper.page_url, "keepers": [keeper.page_keeper_url]}
-            files["/site.json"] = json.dumps(addresses).encode()
+            files["/site.json"] = json.dumps({**addresses, "kind": "kept"}).encode()
             with playwright.chromium.launch_persistent_context(
                 Path(folder) / "profile", **launch_options("chromium")
             ) as context:

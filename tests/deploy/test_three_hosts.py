@@ -87,7 +87,7 @@ def test_the_guide_leads_to_a_list_that_a_friend_opens_later(
     (address,) = re.findall(r"Open <(https://[^/]+)/todo/>", GUIDE.read_text())
     with chromium(playwright, guided.port) as browser:
         ann, ben = (Window(device(browser), address) for _ in range(2))
-        ann.open()
+        ann.open("#new-kept")
         ann.wait_for("running")
         ann.add("milk")
         ann.by_id("invite").click()
@@ -114,7 +114,7 @@ def test_the_guide_leads_to_todo_and_bench_on_three_hosts(
         todo[2].add("milk")
         for window in todo:
             window.expect_titles("milk")
-            expect(window.by_id("saving")).to_contain_text("Saved on a server.")
+            expect(window.by_id("saving")).to_contain_text("Saved on 3 devices.")
         for window in todo:
             window.close()
         bench = form_cluster(context, "bench")

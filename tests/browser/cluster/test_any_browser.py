@@ -25,26 +25,13 @@ def open_phone(phone: Window, fragment: str = "", script: str = "") -> Window:
     return phone
 
 
-def store_on_devices(phone: Window) -> None:
-    """Choose "Only on our devices" for a list that is in use. The dialog stays open."""
-    expect(phone.by_id("saving")).to_contain_text("Saved on a server.")
-    phone.by_id("invite").click()
-    phone.by_id("keep-on-devices").click()
-    phone.by_id("confirm").click()
-    expect(phone.by_id("together")).to_be_visible()
-
-
-def test_a_guest_without_webrtc_is_told_what_to_ask_for_and_then_gets_the_list(
+def test_a_guest_without_webrtc_joins_a_devices_only_list_through_the_relay(
     make_world: MakeWorld,
 ) -> None:
-    world = make_world()
+    world = make_world(default_kind=True)
     ann, bob, *_ = world.phones
     world.open(ann).add("Milk")
-    store_on_devices(ann)
     open_phone(bob, world.link, NO_WEBRTC)
-    expect(bob.by_id("opening")).to_contain_text("ask its sender to choose “Always available”")
-    bob.picture("guest")
-    ann.by_id("keep-on-server").click()
     bob.wait_for("running")
     bob.add("Bread")
     ann.expect_titles("Milk", "Bread")
@@ -54,14 +41,13 @@ def test_a_guest_without_webrtc_is_told_what_to_ask_for_and_then_gets_the_list(
 def test_a_sender_without_webrtc_is_offered_only_what_works(
     make_world: MakeWorld, has_keeper: bool
 ) -> None:
-    world = make_world(may_keep=has_keeper)
+    world = make_world() if has_keeper else make_world(keepers=[])
     ann = open_phone(world.phones[0], script=NO_WEBRTC)
     ann.wait_for("running")
     ann.add("Milk")
     ann.by_id("invite").click()
     if has_keeper:
         expect(ann.by_id("invite-link")).to_be_visible()
-        expect(ann.by_id("keep-on-devices")).to_be_disabled()
     else:
         expect(ann.by_id("cut-off")).to_contain_text("save it as a file")
         expect(ann.by_id("invite-link")).to_be_hidden()

@@ -117,7 +117,7 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     pasted.by_id("join").click()
     for owner in laptop, pasted:
         owner.by_id("invite").click()
-        for name in "keep-on-devices", "new-link":
+        for name in "change-kind", "new-link":
             expect(owner.by_id(name)).to_be_visible()
         assert "owner" not in owner.page.url + owner.by_id("invite-link").input_value()
     pasted.close()
@@ -127,5 +127,5 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     guest.by_id("invite").click()
     expect(guest.by_id("invite-link")).to_be_visible()
     guest.picture("guest")
-    for name in "keep-on-devices", "new-link", "for-owners":
+    for name in "change-kind", "new-link", "for-owners":
         expect(guest.by_id(name)).to_have_count(0)

@@ -58,9 +58,9 @@ class World:
         return phone
 
     def share(self, phone: Window) -> None:
-        """Press Invite, where "Always available" is preselected."""
+        """Press Invite, and wait until the link works without this phone."""
         phone.by_id("invite").click()
-        expect(phone.by_id("keep-on-server")).to_be_checked()
+        expect(phone.by_id("kind")).to_have_text("Always available")
         expect(phone.by_id("saving")).to_contain_text("You can close this page.")
         expect(phone.by_id("invite-link")).to_be_visible()
         expect(phone.by_id("together")).to_be_hidden()
@@ -85,15 +85,21 @@ MakeWorld = Callable[..., World]
 def make_world(context: BrowserContext, site: Site, tmp_path: Path) -> Iterator[MakeWorld]:
     with ExitStack() as stack:
 
-        def make(count: int = 1, app: str = "todo", **settings: object) -> World:
+        def make(
+            count: int = 1, app: str = "todo", *, default_kind: bool = False, **settings: object
+        ) -> World:
+            """:param default_kind: let the app choose, instead of making all new lists kept"""
             keepers = [Keeper(tmp_path / str(number)) for number in range(count)]
             for keeper in keepers:
                 stack.callback(keeper.process.kill)
                 keeper.start()
             site.settings(
-                introducer=[keeper.process.page_url for keeper in keepers],
-                keepers=[keeper.process.page_keeper_url for keeper in keepers],
-                **settings,
+                **{
+                    "introducer": [keeper.process.page_url for keeper in keepers],
+                    "keepers": [keeper.process.page_keeper_url for keeper in keepers],
+                    **({} if default_kind else {"kind": "kept"}),
+                    **settings,
+                }
             )
             world = World(context, site, keepers, app)
             stack.callback(check_errors, world.phones)
@@ -152,7 +158,7 @@ def test_five_people_in_changing_pairs_need_two_of_three_keepers(make_world: Mak
 def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_gets_it(
     make_world: MakeWorld,
 ) -> None:
-    world = make_world(app="booking")
+    world = make_world(app="booking", default_kind=True)
     organiser, first, second, *_ = world.phones
     world.open(organiser).page.get_by_label("New slot").fill("Ladder")
     organiser.page.get_by_label("New slot").press("Enter")
@@ -199,62 +205,56 @@ def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     eve.picture("newcomer")
 
 
-def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> None:
-    world = make_world()
+def test_the_front_page_offers_both_kinds_and_one_tap_changes_it(make_world: MakeWorld) -> None:
+    world = make_world(default_kind=True)
     ann, bob, *_ = world.phones
-    world.open(ann).add("One")
+    ann.open("../")
+    ann.page.set_viewport_size({"width": 375, "height": 667})
+    todo = ann.page.get_by_role("listitem").filter(has_text="todos")
+    expect(todo.get_by_role("link", name="Only on our devices")).to_be_visible()
+    ann.picture("front")
+    todo.get_by_role("link", name="Always available").click()
+    ann.wait_for("running")
+    ann.add("One")
     world.share(ann)
-    for name in "invite", "keep-on-devices", "confirm":
-        ann.by_id(name).click()
-    expect(ann.by_id("together")).to_be_visible()
+    ann.by_id("invite").click()
+    ann.by_id("change-kind").click()
+    ann.picture("changing")
+    expect(ann.by_id("kind")).to_have_text("Only on our devices")
+    expect(ann.by_id("together")).to_contain_text("Keep this page open")
     ann.picture("devices")
-    ann.by_id("keep-on-server").click()
+    ann.by_id("change-kind").click()
     expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the edit link for 365 days")
-    assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
-    bob.open(f"?shared&owner{world.link}")
-    bob.by_id("invite").click()
-    expect(bob.by_id("keep-on-server")).to_be_checked()
-    bob.by_id("keep-on-devices").click()
-    bob.picture("question")
-    bob.by_id("confirm").click()
-    expect(bob.by_id("together")).to_be_visible()
-    expect(ann.by_id("keep-on-devices")).to_be_checked()
+    world.link = ann.fragment
     ann.by_id("close-invite").click()
+    ann.choose("overview")
+    expect(ann.by_id("continue")).to_have_count(1)
+    ann.picture("overview")
+    assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
+    world.open(bob).expect_titles("One")
+
+
+def test_todo_survives_a_stopped_server_and_a_closed_window(make_world: MakeWorld) -> None:
+    world = make_world(default_kind=True)
+    ann, bob, eve = (world.open(phone) for phone in world.phones[:3])
+    for phone in ann, bob, eve:
+        phone.expect_fault_tolerance()
     world.keepers[0].process.kill()
-    ann.add("Two")
-    bob.expect_titles("One", "Two")
+    ann.add("One")
+    ann.close()
+    bob.add("Two")
+    eve.expect_titles("One", "Two")
 
 
-def test_a_frozen_keeper_saves_nothing_and_deletes_its_copy_later(make_world: MakeWorld) -> None:
+@pytest.mark.nightly
+def test_a_frozen_keeper_saves_nothing(make_world: MakeWorld) -> None:
     world = make_world()
-    ann, bob, eve, *_ = world.phones
-    world.open(ann).add("One")
+    ann = world.open(world.phones[0])
     world.share(ann)
     with world.keepers[0].process.frozen():
-        ann.type("Two")
+        ann.type("One")
         expect(ann.by_id("saving")).to_have_text("Saving… Keep this page open.")
-        ann.picture("saving")
-        ann.by_id("invite").click()
-        ann.by_id("keep-on-devices").click()
-        ann.by_id("confirm").click()
-        expect(ann.by_id("keeping-state")).to_have_text("Deleting the copy…")
-        ann.picture("deleting")
-        ann.by_id("close-invite").click()
-        expect(ann.by_id("members")).to_contain_text("changing")
-        ann.wait_until_stored()
-        ann.close()
-    bob.open(world.link)
-    expect(bob.by_id("opening")).to_contain_text("Nobody who has this list is here.")
-    bob.picture("newcomer")
-    bob.close()
-    world.open(ann).expect_titles("One", "Two")
-    expect(ann.by_id("saving")).to_contain_text("Saved on this device.")
-    ann.by_id("invite").click()
-    expect(ann.by_id("keep-on-server")).not_to_be_checked()
-    ann.picture("back")
-    ann.close()
-    eve.open(world.link)
-    expect(eve.by_id("permanently-lost")).to_be_visible()  # Not while the server has a copy.
+    ann.expect_titles("One")
 
 
 @pytest.mark.nightly
@@ -372,11 +372,11 @@ def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
 
 @pytest.mark.nightly
 def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
-    world = make_world(app="bench")
+    world = make_world(app="bench", default_kind=True)
     bench = world.open(world.phones[0])
     bench.by_id("invite").click()
     expect(bench.by_id("together")).to_be_visible()
-    expect(bench.by_id("keep-on-server")).to_be_hidden()
+    expect(bench.by_id("kind")).to_have_text("Only on our devices")
 
 
 @pytest.mark.nightly

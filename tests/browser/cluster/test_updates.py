@@ -36,7 +36,7 @@ class Host:
         site = self.site = world.stack.enter_context(serve(link))
         server = world.keeper.process
         keepers = [server.page_keeper_url] if world.has_keeper else []
-        site.settings(introducer=server.page_url, keepers=keepers)
+        site.settings(introducer=server.page_url, keepers=keepers, kind="kept")
         self.devices = [Device(world.context, origin, "expenses") for origin in site.origins]
 
     def deploy(self, version: int) -> None:

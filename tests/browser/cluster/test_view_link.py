@@ -100,34 +100,26 @@ def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) 
 
 @pytest.mark.nightly
 def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: MakeWorld) -> None:
-    world = make_world()
+    world = make_world(default_kind=True)
     ann, neighbour, *_ = world.phones
     world.open(ann).add("Bread")
-    world.share(ann)
-    for name in "invite", "keep-on-devices", "confirm", "link-to-view":
+    for name in "invite", "link-to-view":
         ann.by_id(name).click()
     expect(ann.by_id("view-needs-keeper")).to_be_visible()
     for name in "invite-link", "code":
         expect(ann.by_id(name)).to_be_hidden()
     ann.picture("needs-keeper")
-    ann.by_id("keep-on-server").click()
+    ann.by_id("change-kind").click()
+    expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
     expect(ann.by_id("invite-link")).to_be_visible()
     expect(ann.by_id("view-needs-keeper")).to_be_hidden()
     ann.by_id("close-invite").click()
     neighbour.open(link_to_view(ann))
     neighbour.expect_titles("Bread")
 
-    for name in "invite", "keep-on-devices", "confirm":
+    for name in "invite", "change-kind":
         ann.by_id(name).click()
-    expect(neighbour.by_id("view-bar")).to_contain_text("Ask the sender to choose")
-    neighbour.reload()
-    expect(neighbour.by_id("opening")).to_contain_text("Ask the sender to choose")
-    neighbour.picture("no-copy")
-    ann.by_id("keep-on-server").click()
-    ann.by_id("close-invite").click()
-    ann.add("Milk")
-    neighbour.expect_titles("Bread", "Milk")
-    expect(neighbour.by_id("view-bar")).to_contain_text("Changes appear")
+    expect(neighbour.by_id("view-bar")).to_contain_text("has a new link")
 
 
 @pytest.mark.nightly

@@ -12,7 +12,6 @@ from playwright.sync_api import expect
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
-from tests.browser.cluster.test_any_browser import store_on_devices
 from tests.browser.cluster.test_keepers import MakeWorld, make_world
 from tests.browser.site import Site, python_config
 from tests.pyodide.inside import ARGUMENTS, PACKAGES, SEEDS, UNITS
@@ -133,17 +132,18 @@ def test_a_list_made_in_webkit_is_shared_through_a_keeper(
 
 
 @pytest.mark.nightly
-def test_webkit_explains_a_list_on_devices_and_opens_both_links_once_it_is_kept(
+def test_webkit_opens_a_devices_only_list_and_a_view_only_link(
     webkit: WebKitGTK, make_world: MakeWorld
 ) -> None:
-    world = make_world()
+    world = make_world(default_kind=True)
     ann, bob = world.phones[1], Phone(webkit, world.phones[2].origin)
     world.open(ann).add("Milk")
-    store_on_devices(ann)
     bob.open(world.link)
-    bob.expect("opening", "This list is not on a server.")
-    ann.by_id("keep-on-server").click()
     bob.expect_titles("Milk")
+    for name in "invite", "change-kind", "make-link":
+        ann.by_id(name).click()
+    expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
+    ann.by_id("invite").click()
     ann.by_id("link-to-view").click()
     expect(ann.by_id("invite-link")).to_have_value(re.compile("#view"))
     bob.open("#" + ann.by_id("invite-link").input_value().partition("#")[2])

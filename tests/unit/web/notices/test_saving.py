@@ -69,7 +69,7 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         "fragile",
         "Saved on this device. To share it, keep it open.",
     ),
-    (MOVING, "fragile", "Changing where it is saved… Keep this page open."),
+    (MOVING, "fragile", "Saving on the server… Keep this page open."),
     ({**MOVING, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     (NOBODY, "fragile", "Changes wait here. Nobody else is connected."),
     ({"connected": ()}, "fragile", "Changes wait here. Nobody else is connected."),

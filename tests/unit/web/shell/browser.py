@@ -17,7 +17,7 @@ from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.transport.common import PeerStats
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, Kind, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 from wraft.web.identity import make_owner
 from wraft.web.page.settings import Settings
@@ -183,6 +183,10 @@ class Devices:
         self.keepers: tuple[str, ...] = ()
         self._later_networks: defaultdict[str, MemoryNetwork] = defaultdict(MemoryNetwork)
         self.tasks: dict[Browser, asyncio.Task[bool]] = {}
+
+    def use_keeper(self, url: str, kind: Kind = Kind.KEPT) -> None:
+        """Give the site a keeper, and start with a link of this kind."""
+        self.keepers, self.key = (url,), new_key(kind=kind)
 
     async def add(
         self, *, bootstrap: bool = False, target_size: int = 1, as_owner: bool = False

@@ -245,7 +245,7 @@ async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_
     keeper = TappedKeeper(tmp_path)
     await keeper.start()
     try:
-        devices.keepers = (keeper.url,)
+        devices.use_keeper(keeper.url)
         ann = await add(devices, creates=True)
         await choose_name(ann, "Annabella")
         ann.display.node.admin.take_snapshot()
@@ -258,7 +258,7 @@ async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_
         guest = await add(devices)
         await guest.shows("known-person", "Annabella Two")
         await guest.click("cancel-person", "invite")
-        controls = "keep-on-devices", "new-link", "owner-link"
+        controls = "change-kind", "new-link", "owner-link"
         assert guest.page.is_shown("invite-link")
         assert not any(map(guest.page.is_shown, controls))
         await guest.click("close-invite", "own-person")

@@ -44,8 +44,7 @@ async def test_the_dialog_has_the_link_as_text_and_as_a_code(devices: Devices) -
     "settings, advice",
     [
         ({}, "This site has none."),
-        ({"keepers": ("ws://127.0.0.1:9/keeper",), "may_keep": False}, "This site has none."),
-        ({"keepers": ("ws://127.0.0.1:9/keeper",)}, "An owner can choose “Always available”."),
+        ({"keepers": ("ws://127.0.0.1:9/keeper",)}, "is not stored there."),
     ],
 )
 @pytest.mark.real_clock
@@ -53,9 +52,7 @@ async def test_the_dialog_says_that_a_link_to_view_needs_a_keeper(
     devices: Devices, settings: dict[str, Any], advice: str
 ) -> None:
     browser = await invite(devices, **settings)
-    if browser.page.is_shown("keep-on-devices"):
-        assert "The server has no copy yet." in browser.page.text("keeping-state")
-        assert browser.page.is_shown("together")
+    assert "Keep this page open" in browser.page.text("together")
     await browser.click("link-to-view")
     assert browser.page.text("view-needs-keeper").endswith(advice)
     assert not browser.page.is_shown("invite-link")

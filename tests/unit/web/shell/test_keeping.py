@@ -1,4 +1,4 @@
-"""When a page stores its data at the site's keeper, and what it does if that loses its copy."""
+"""The two kinds of list: what the keeper stores, changing the kind, and a lost copy."""
 
 from __future__ import annotations
 
@@ -7,14 +7,16 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.test_new_link import has_total, make_link
 from tests.unit.web.shell.test_old_versions import offered
-from wraft.core import PROCESS, Status
+from wraft.core import Status
+from wraft.transport.common.cluster_key import Kind, kind_of, parse_invitation
+from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web.administration import lost_majority
+from wraft.web.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
 
@@ -23,7 +25,7 @@ pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
 async def keeper(devices: Devices, tmp_path: Path) -> AsyncIterator[TappedKeeper]:
     keeper = TappedKeeper(tmp_path / "keeper")
     await keeper.start()
-    devices.keepers = (keeper.url,)
+    devices.use_keeper(keeper.url)
     yield keeper
     for browser in list(devices.tasks):
         await devices.close(browser)
@@ -34,7 +36,7 @@ async def is_saved_on_server(browser: Browser) -> None:
     await browser.shows("saving", "Saved on a server.")
 
 
-async def starts_storing(browser: Browser, **changes: object) -> bool:
+async def starts_storing(browser: Browser) -> bool:
     """Whether the page gives its data to the keeper, as soon as it leads and is connected."""
     keeping, node = browser.display.keeping, browser.display.node
     assert keeping is not None
@@ -44,14 +46,14 @@ async def starts_storing(browser: Browser, **changes: object) -> bool:
         return is_current and keeping._transport.keepers[0].connected
 
     await browser.until(lambda: could(node.status()))
-    keeping.poll(replace(node.status(), **changes))
+    keeping.poll(node.status())
     return not keeping.is_ready or bool(node.status().keepers)
 
 
-async def choose_devices(browser: Browser) -> None:
-    await browser.click("invite", "keep-on-devices", "confirm")
-    await browser.until(lambda: browser.page.is_shown("together"))
-    await browser.click("close-invite")
+async def listed(browser: Browser) -> list[str]:
+    """The names of the clusters in "Your lists"."""
+    store = browser.store
+    return [one.name for one in await stored_clusters(store.area, store.browser, store.app)]
 
 
 @pytest.mark.usefixtures("keeper")
@@ -80,47 +82,86 @@ async def test_a_second_device_gets_an_empty_list_stored(devices: Devices) -> No
     await is_saved_on_server(ann)
 
 
-@pytest.mark.usefixtures("keeper")
-async def test_a_cluster_with_a_process_is_not_stored_by_default(devices: Devices) -> None:
+@pytest.mark.parametrize("kind", Kind)
+async def test_new_links_and_restored_versions_keep_their_kind(
+    devices: Devices, keeper: TappedKeeper, kind: Kind
+) -> None:
+    devices.use_keeper(keeper.url, kind)
+    saved = "Saved on a server." if kind is Kind.KEPT else "Saved on this device."
     ann = await devices.add(bootstrap=True)
-    process = {"learners": ("p",), "connected": ("p",), "voter_priorities": {"p": PROCESS}}
-    assert not await starts_storing(ann, **process)
-    assert await starts_storing(ann, **{**process, "voter_priorities": {"p": 1}})
-
-
-@pytest.mark.usefixtures("keeper")
-async def test_nothing_is_stored_after_somebody_chose_the_devices(devices: Devices) -> None:
-    ann = await devices.add(bootstrap=True)
-    await starts_storing(ann)
-    await choose_devices(ann)  # while the invitation is storing the empty list
     await ann.app.member.propose(Add(7))
+    await ann.shows("saving", saved)
+    make_link(ann)
+    await devices.restarts(ann)
+    assert kind_of(ann.key) is kind
+    await ann.shows("saving", saved)
+    await ann.click("panel-toggle", "earlier-versions", "restore-version", "confirm")
+    location = ann.page.window.location
+    await ann.until(lambda: isinstance(location.hash, str))
+    assert kind_of(parse_invitation(location.hash)) is kind
+
+
+async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    await ann.click("invite")
+    for name, saved in ("Only on our devices", "this device"), ("Always available", "a server"):
+        await ann.click("change-kind")
+        await devices.restarts(ann)
+        await ann.shows("kind", name)
+        await ann.shows("saving", f"Saved on {saved}.")
+        assert (ann.app.member.state.total, ann.messages) == (7, [])
+        assert await listed(ann) == [ann.store.name]
+    await ann.until(lambda: not ann.display.new_link._notes.old_keys)
+    (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
+    assert old.keeper_id is None
+
+    await devices.close(ann)
+    await delete_cluster(ann.area, ann.store.browser, "counter", ann.store.name)
+    assert list(ann.area.items) == ["raft-person"]
+    assert await listed(ann) == []
+
+
+@pytest.mark.usefixtures("keeper")
+async def test_a_partner_who_misses_a_change_of_kind_cannot_restore_and_loses_nothing(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 1e-9)
+    ann = await devices.add(bootstrap=True)
     bob = await devices.add()
-    await has_total(bob, 7)
-    await devices.reload(ann)
-    assert not await starts_storing(ann)
-
-    make_link(ann)
-    await devices.restarts(ann)
-    assert not await starts_storing(ann)
-    await ann.click("invite", "keep-on-server")
     await is_saved_on_server(ann)
-    make_link(ann)
+    await is_saved_on_server(bob)
+    await devices.close(bob)
+    await ann.click("invite", "change-kind", "make-link")
     await devices.restarts(ann)
-    await is_saved_on_server(ann)
+    await ann.until(lambda: not ann.display.new_link._notes.old_keys)
+
+    await devices.reload(bob)
+    bob.app.member.propose(Add(7))
+    await bob.shows("old-link", "Ask for the new link.")
+    bob.display.poll()
+    bob.page.flush()
+    assert not bob.page.text("copy-gone") + bob.page.text("force-new-cluster")
+    await devices.open(bob, ann.key)
+    await bob.click("add-left-behind")
+    await devices.restarts(bob)
+    await has_total(ann, 7)
 
 
-async def test_the_devices_can_be_chosen_while_the_keeper_is_away(
+async def test_a_list_that_the_keeper_never_got_changes_its_kind_without_it(
     devices: Devices, keeper: TappedKeeper
 ) -> None:
     await keeper.stop()
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
-    await ann.click("invite", "keep-on-devices")
-    await ann.until(lambda: ann.page.is_shown("together"))
-    assert not ann.page.text("keeping-error")
+    await ann.click("invite", "change-kind")
+    await devices.restarts(ann)
+    await ann.shows("kind", "Only on our devices")
+    await has_total(ann, 7)
     await keeper.start()
-    await devices.reload(ann)
-    assert not await starts_storing(ann)
 
 
 @pytest.mark.parametrize("partner", ["away", "here"])

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
@@ -231,7 +230,7 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
     keeper = TappedKeeper(tmp_path)
     await keeper.start()
     try:
-        devices.keepers = (keeper.url,)
+        devices.use_keeper(keeper.url)
         (ann,) = await meet(devices, 1)
         assert ann.display.keeping is not None
         await ann.display.keeping.keep()
@@ -250,29 +249,6 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)
-        await devices.close(ann)
-    finally:
-        await keeper.stop()
-
-
-@pytest.mark.slow
-@pytest.mark.real_clock
-async def test_a_list_that_is_only_on_devices_ignores_a_server_that_calls_it_closed(
-    devices: Devices, tmp_path: Path
-) -> None:
-    keeper = TappedKeeper(tmp_path)
-    await keeper.start()
-    try:
-        devices.keepers = (keeper.url,)
-        (ann,) = await meet(devices, 1)
-        await NativeKeeperTransport(devices.key, keeper.url).close_room()
-        new_link = ann.display.new_link
-        transport = new_link._keepers
-        assert transport is not None
-        await ann.until(lambda: transport.keepers[0].is_closed)
-        leaderless = replace(ann.app.member.status, leader=None)
-        assert not new_link.notice(leaderless)
-        assert "made a new link" in new_link.notice(replace(leaderless, voters=()))
         await devices.close(ann)
     finally:
         await keeper.stop()

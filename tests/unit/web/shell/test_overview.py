@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Browser
 from wraft.core import StorageInUse
 from wraft.storage.indexeddb.fake import fake_browser
-from wraft.transport.common.cluster_key import Durability, durability_of, new_key
+from wraft.transport.common.cluster_key import Durability, Kind, durability_of, kind_of, new_key
 from wraft.web.shell import overview
 from wraft.web.shell.overview import Overview
 from wraft.web.storage.cluster_store import ClusterStore
+from wraft.web.storage.data_file import encode_file
 
 KEY = "0123456789abcdef" * 2
 
@@ -84,6 +87,31 @@ async def test_a_new_cluster_has_the_selected_durability(
     opened.page.click("start", "start")
     ((key, bootstrap),) = opened.entered
     assert (durability_of(key), bootstrap) == (durability or Durability.DISK, True)
+
+
+@pytest.mark.parametrize(
+    "keepers, button, kind",
+    [
+        ((), "start", Kind.DEVICES),
+        (("/keeper",), "start", Kind.KEPT),
+        (("/keeper",), "start-other-kind", Kind.DEVICES),
+    ],
+)
+async def test_a_new_cluster_is_kept_by_default_if_the_site_has_a_keeper(
+    opened: Opened, keepers: tuple[str, ...], button: str, kind: Kind
+) -> None:
+    opened.page.settings = replace(opened.page.settings, keepers=keepers)
+    await opened.show()
+    opened.page.click(button)
+    assert [kind_of(key) for key, _ in opened.entered] == [kind]
+
+
+@pytest.mark.parametrize("kind", Kind)
+async def test_a_file_opens_as_the_kind_that_saved_it(opened: Opened, kind: Kind) -> None:
+    opened.page.settings = replace(opened.page.settings, keepers=("/keeper",))
+    text = encode_file("counter", opened.browser.app.make_state(), kind)
+    await opened.overview._open_file(Mock(size=len(text), text=AsyncMock(return_value=text)))
+    assert [kind_of(key) for key, _ in opened.entered] == [kind]
 
 
 @pytest.mark.parametrize("link", [KEY, f"http://a.localhost/counter/#{KEY}/active"])

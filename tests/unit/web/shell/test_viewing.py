@@ -72,7 +72,7 @@ async def test_a_site_without_keepers_says_that_the_link_cannot_work() -> None:
 
 async def test_it_says_what_to_ask_for_while_no_keeper_has_a_copy(screen: Screen) -> None:
     screen.keepers.report(SourceStatus(has_no_copy=True))
-    assert "Ask the sender to choose “Always available”" in screen.text("opening")
+    assert "Ask the sender to open it again" in screen.text("opening")
     screen.keepers.has(5)
     assert screen.text("view-state") == "Changes appear as they are made."
     screen.keepers.report(SourceStatus(has_data=True, has_no_copy=True))

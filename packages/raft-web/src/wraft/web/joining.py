@@ -8,8 +8,9 @@ from __future__ import annotations
 import importlib
 import re
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
 
+from wraft.transport.common.cluster_key import Kind
 from wraft.web.app import CannotJoin, Room
 
 if TYPE_CHECKING:
@@ -58,9 +59,9 @@ class JoinedRoom(Room[T_co], Protocol[T_co]):
     async def keep(self) -> None:
         """Store an encrypted copy at the `keepers` now, so that the room is always available.
 
-        This also happens automatically after the first change, unless somebody has turned it off.
+        This also happens automatically after the first change.
 
-        :raises ValueError: no keepers were passed to `join`
+        :raises ValueError: the room is devices-only, or no keepers were passed to `join`
         :raises RaftError: the keepers reject the request, or no majority is available
         """
 
@@ -88,6 +89,7 @@ async def join(
     fast_loop: bool = False,
     noun: str = "room",
     keepers: Sequence[str] = (),
+    kind: Literal["kept", "devices"] = "kept",
     token_url: str = "",
     target_size: int = 3,
 ) -> JoinedRoom[T]:
@@ -114,6 +116,8 @@ async def join(
         fire on time in a hidden tab, but `run_sync` and `asyncio.run` no longer work
     :param noun: what messages call the data
     :param keepers: see `JoinedRoom.keep`. This, `token_url` and `target_size` are as in `site.json`
+    :param kind: whether a new room is stored at the `keepers`, if there are any, or only relayed by
+        them. The kind is part of the key, so this has no effect together with `key`
     :raises CannotJoin: this is not the main thread of a secure page, or `timeout` expired
     :raises StorageInUse: the room is already open in this page or in another tab
     :raises StorageError: the browser's storage is unavailable, or its copy is damaged
@@ -135,6 +139,7 @@ async def join(
         noun=noun,
         introducer=introducer if isinstance(introducer, str) else tuple(introducer),
         keepers=tuple(keepers),
+        kind=Kind(kind),
         token_url=token_url,
         target_size=target_size,
         link=link,

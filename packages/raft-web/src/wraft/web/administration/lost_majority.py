@@ -51,10 +51,11 @@ class MajorityWatch:
         self.asks = False
         """Whether to prompt the user about a new cluster, instead of only offering it."""
 
-    def update(self, status: Status, now: float) -> None:
+    def update(self, status: Status, now: float, *, is_replaced: bool = False) -> None:
         """Update `offers` and `asks`. Call it a few times in each `SURVEY_INTERVAL`.
 
         :param now: seconds on a monotonic clock
+        :param is_replaced: offer nothing, because others report a new link
         """
         if not _seeks_leader(status):
             self._surveyed = None
@@ -63,7 +64,7 @@ class MajorityWatch:
         elif now - self._surveyed >= SURVEY_INTERVAL:
             self._surveyed = now
             self._survey_logs()
-        if not needs_new_cluster(status):
+        if is_replaced or not needs_new_cluster(status):
             self._lost_since = None
         elif self._lost_since is None:
             self._lost_since = now
@@ -127,7 +128,6 @@ _RESTORE: Final = Question(
         "The server's copy may have been lost, deleted, or unused for so long that it expired.",
         "This device's copy can take its place, under the same link.",
         "Changes that it never received stay on the other devices, so prefer the one used last.",
-        "If somebody chose “Only on our devices”, do not restore: ask them to open the page, too.",
     ),
     confirm="Restore",
     cancel="Not now",

@@ -4,7 +4,9 @@
    No command can follow that entry, so the initiator's state is final.
 2. It writes the new cluster's first journal from that state.
 3. It stops its member, carries over its pending changes, and opens the new link.
-4. It then has the keepers replace the old cluster with a marker. `Keeping` stores the new one.
+4. If the old cluster was kept, it has the keepers replace their copies with a marker.
+
+This is also the only way to change the kind of the data, since the kind is part of the key.
 
 Every step is idempotent and none deletes the device's old copy, so an interrupted initiator resumes
 at its next start. The new key never passes through the old cluster: people receive the new link the
@@ -21,13 +23,13 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec import Struct
 
-from wraft.core import NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
-from wraft.core.types import CLOSED, KEEPING_OFF
+from wraft.core import NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse, is_keeper
+from wraft.core.types import CLOSED
 from wraft.storage.localstorage import lock_member
-from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common.cluster_key import Kind, kind_of, new_key
 from wraft.web import html as h
 from wraft.web.administration.lost_majority import is_member, needs_new_cluster
-from wraft.web.page.messages import banner, button, dialog, error_text, line
+from wraft.web.page.messages import KIND_NAMES, banner, button, dialog, error_text, line
 from wraft.web.storage.cluster_store import LINK_NOTES, PendingChangeStore
 
 if TYPE_CHECKING:
@@ -55,6 +57,10 @@ _NO_MAJORITY: Final = (
     "Nothing was changed: too few devices are here, or the server does not answer. Wait for them. "
     "If they will never return, first continue with this device's copy, from the menu."
 )
+_EFFECTS: Final = {
+    Kind.DEVICES: "The server deletes its copy, so you must be there together from then on.",
+    Kind.KEPT: "This site's server gets an encrypted copy, which it cannot read.",
+}
 _SERVER_WAITS: Final = "The server has not followed the new link yet. Keep this page open."
 
 
@@ -64,7 +70,8 @@ class _Notes(Struct):
     offers: bool = False  # The user has removed a device.
     next_key: str = ""  # of the link that this device has begun to make
     is_new: bool = False  # The user has yet to read that this is the new link.
-    old_keys: dict[str, bool] = {}  # to close at the keepers, each with whether it may have a copy
+    invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
+    old_keys: list[str] = []  # of kept clusters, to close at the keepers
 
 
 def offer_new_link(store: ClusterStore) -> None:
@@ -72,6 +79,12 @@ def offer_new_link(store: ClusterStore) -> None:
     notes = store.load(LINK_NOTES, _Notes)
     notes.offers = True
     store.save(LINK_NOTES, notes)
+
+
+def is_shared(status: Status) -> bool:
+    """Whether another device has ever joined this cluster."""
+    known = {*status.voters, *status.outgoing, *status.learners, *status.tombstones}
+    return not all(map(is_keeper, known - {status.node_id}))
 
 
 class NewLink:
@@ -111,6 +124,8 @@ class NewLink:
         self._left_behind: list[ClusterStore] = []
         """Earlier clusters in which this device has pending changes."""
         self._next_attempt = 0.0
+        self._kind = store.kind
+        """The kind that the user has chosen for the new link."""
         self._dialog: str | None = None
         """The error that the open dialog shows, or ""; None while the dialog is closed."""
 
@@ -132,6 +147,16 @@ class NewLink:
         """Whether this device has closed the cluster, and has yet to open the new one."""
         return self._initiator == self._node.node_id and bool(self._notes.next_key)
 
+    @property
+    def is_changing_kind(self) -> bool:
+        """Whether a change of kind that needed no confirmation is in progress."""
+        is_busy = self._is_running("make") or self._is_running("move")
+        return is_busy and self._dialog is None and self._is_private_change(self._kind)
+
+    def _is_private_change(self, kind: Kind) -> bool:
+        """Whether a link of this kind changes the kind, and affects nobody else."""
+        return kind is not self._store.kind and not is_shared(self._node.status())
+
     # --- what the user sees -----------------------------------------------------------------------
 
     def notice(self, status: Status) -> str:
@@ -151,12 +176,8 @@ class NewLink:
         )
 
     def _others_say_closed(self, status: Status) -> bool:
-        """Whether a keeper or device claims a closure. This counts only while there is no leader.
-
-        A device that knows that the cluster uses no keepers ignores what a keeper claims.
-        """
-        may_be_kept = status.keepers or not status.voters
-        keepers = self._keepers.keepers if self._keepers is not None and may_be_kept else ()
+        """Whether a keeper or device claims a closure. This counts only without a leader."""
+        keepers = () if self._keepers is None else self._keepers.keepers
         return status.leader is None and (
             any(keeper.is_closed for keeper in keepers)
             or any(log.closed for log in status.log_summaries.values())
@@ -172,7 +193,8 @@ class NewLink:
             can_open = bool(self._moved_to) or self._is_moving
             open_ = button("Open the new link", "open-new-link", self._open, "plain primary")
             text = h.span(notice, role="status", data_testid="old-link")
-            return has_app and banner("replaced", text, can_open and open_)
+            is_shown = has_app and not self.is_changing_kind
+            return is_shown and banner("replaced", text, can_open and open_)
         left_behind = bool(self._left_behind) and banner(
             "left-behind",
             "This device has changes that it made under the old link. The others lack them.",
@@ -198,12 +220,14 @@ class NewLink:
         if self._dialog is None:
             return dialog("new-link", None, self._close_dialog)
         label = "Making it…" if self._is_running("make") else "Make a new link"
+        purpose = "This shuts out people who should not have the link."
+        if self._kind is not self._store.kind:
+            purpose = f"“{KIND_NAMES[self._kind]}” needs a new link. {_EFFECTS[self._kind]}"
         content = (
             h.h2("Make a new link?", id="raft-new-link"),
             h.p(
-                "This shuts out people who should not have the link. The old one then shows "
-                "nothing newer, and neither does its view-only link. People keep what they have "
-                "seen so far."
+                f"{purpose} The old link then shows nothing newer, and neither does its view-only "
+                "link. People keep what they have seen so far."
             ),
             h.p("Only this device gets the new link. Send it to everybody who should stay."),
             h.p("Keep this page open until it shows the new link.", class_="quiet"),
@@ -233,9 +257,19 @@ class NewLink:
         self._document.redraw()
         return self._store.save(LINK_NOTES, self._notes)
 
-    def open_dialog(self) -> None:
-        """Ask whether to make a new link."""
+    def open_dialog(self, kind: Kind | None = None) -> None:
+        """Ask whether to make a new link, by default of the same kind."""
+        if not self._is_running("make"):
+            self._kind = kind or self._store.kind
         self._dialog = _NO_MAJORITY if self._lacks_majority() else ""
+
+    def change_kind(self, kind: Kind) -> None:
+        """Move to a link of the other kind. This asks first if others use the current link."""
+        self.open_dialog(kind)
+        # Without a leader, this device cannot know who has joined while it was away.
+        if self._is_private_change(kind) and self._node.status().leader is not None:
+            self._close_dialog()
+            self._start("make", self._make)
 
     def _close_dialog(self) -> None:
         self._dialog = None
@@ -262,7 +296,7 @@ class NewLink:
             failure = f"Nothing was changed: {error_text(error)}."
         except RaftError:
             failure = "No answer came in time. If it has worked, this page opens the new link."
-        if self._dialog is not None:
+        if failure and not self._node.status().closed:
             self._dialog = failure
         self._document.redraw()
 
@@ -272,7 +306,9 @@ class NewLink:
             raise NoLeader("there is no leader")
         if node.status().state_error is not None:
             raise OperationRefused("this page is out of date, so reload it first")
-        if not self._note(next_key=self._notes.next_key or new_key(self._store.durability)):
+        if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
+            return
+        if not self._note(next_key=new_key(self._store.durability, self._kind)):
             raise StorageFull("this browser has no space")
         closing = {CLOSED: node.node_id.encode()}
         for attempts_left in reversed(range(_ATTEMPTS)):
@@ -321,19 +357,22 @@ class NewLink:
         node = self._node
         earlier = [self._store.name.encode(), *self._earlier.split()][:_MAX_EARLIER]
         metadata = {**self._presence.identity.directory.metadata, EARLIER: b" ".join(earlier)}
-        if KEEPING_OFF in node.admin.metadata:
-            metadata[KEEPING_OFF] = b""
         await node.admin.prepare_successor(
             new.open(node.node_id), cluster=new.name, metadata=metadata
         )
         # The keepers may not have followed the link before this one yet.
-        old_keys = {**self._notes.old_keys, self._store.key: KEEPING_OFF not in metadata}
-        if not new.save(LINK_NOTES, _Notes(is_new=True, old_keys=old_keys)):
+        old_keys = [*self._notes.old_keys, self._store.key]
+        notes = _Notes(
+            is_new=True,
+            invites=self._is_private_change(new.kind),
+            old_keys=[key for key in old_keys if kind_of(key) is Kind.KEPT],
+        )
+        if not new.save(LINK_NOTES, notes):
             raise StorageFull("this browser has no space")
 
     async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)
-        self._store.move_to(new, time.time())
+        self._store.move_to(new, time.time(), hide=self._is_private_change(new.kind))
 
     async def _on_add(self) -> None:
         try:
@@ -365,28 +404,31 @@ class NewLink:
 
     # --- step 4 -----------------------------------------------------------------------------------
 
+    def announce(self, invite: Callable[[], None]) -> None:
+        """At the first start under a new link, say so, or return to the invite dialog."""
+        if not self._notes.is_new:
+            return
+        if self._notes.invites:
+            invite()
+        else:
+            self._document.messages.show(_MADE, "note")
+        self._note(is_new=False)
+
     def poll(self) -> None:
         """Finish the tasks left over from the move. Call this periodically."""
-        notes = self._notes
-        if notes.is_new:
-            self._document.messages.show(_MADE, "note")
-            self._note(is_new=False)
         if self._moved_to or self._is_moving:  # Outstanding tasks move to the new cluster.
             return
-        if notes.old_keys and time.monotonic() >= self._next_attempt:
+        if self._notes.old_keys and time.monotonic() >= self._next_attempt:
             self._start("keepers", self._tell_keepers)
 
     async def _tell_keepers(self) -> None:
         notes, keepers, messages = self._notes, self._keepers, self._document.messages
-        for key, has_copy in list(notes.old_keys.items()):
-            try:
+        for key in list(notes.old_keys):
+            with suppress(RaftError):
                 if keepers is not None:
                     await self._keepers_of(key).close_room()
-            except RaftError:
-                if has_copy:  # A marker alone is not worth a retry.
-                    continue
-            del notes.old_keys[key]
-            self._note()
+                notes.old_keys.remove(key)
+                self._note()
         self._next_attempt = time.monotonic() + _RETRY_INTERVAL
         messages.dismiss(_SERVER_WAITS)
         if notes.old_keys:

@@ -11,12 +11,15 @@ from importlib import resources
 from typing import Any
 
 from wraft.web.builder.project import App
+from wraft.web.page.messages import KIND_NAMES
+from wraft.web.page.urls import NEW
 
 PARTS = (
     "boot.mjs",
     "check.css",
     "check.mjs",
     "connection_steps.mjs",
+    "front.mjs",
     "icon-180.png",
     "icon.svg",
     "keep_site.mjs",
@@ -94,7 +97,7 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
         + html.escape(app.title)
         + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
-        + "</a></li>"
+        + f"</a>{_kind_links(app)}</li>"
         for app in apps
     )
     title = apps[0].title if len(apps) == 1 else "Shared apps"
@@ -105,6 +108,14 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         static=html.escape(static),
         apps=entries,
     )
+
+
+def _kind_links(app: App) -> str:
+    """Return a link for each kind of new cluster. `front.mjs` shows them if there are keepers."""
+    links = "".join(
+        f'<a href="{app.name}/#{fragment}">{KIND_NAMES[kind]}</a>' for fragment, kind in NEW.items()
+    )
+    return f'<p class="quiet" data-needs-keepers hidden>New {html.escape(app.noun)}:{links}</p>'
 
 
 def check_page(static: str, imports: Mapping[str, str]) -> str:

@@ -13,7 +13,7 @@ from typing import Annotated, Any, Final
 import msgspec
 from packaging.utils import canonicalize_name
 
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common.cluster_key import Durability, Kind
 from wraft.web.builder import BuildError
 from wraft.web.builder.pyodide import npm_install
 
@@ -36,7 +36,7 @@ class App(msgspec.Struct, frozen=True):
     picture: Path | None = None
     """What the site's front page shows of the app."""
     durability: Durability = Durability.DISK
-    may_keep: bool = True
+    kind: Kind = Kind.KEPT
     noun: str = "document"
     trusted_origins: tuple[str, ...] = ()
     """Other origins from which the page may load scripts, styles, fonts and pictures."""
@@ -53,7 +53,7 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     scripts: tuple[str, ...] = ()
     picture: str = ""
     durability: str = str(Durability.DISK)
-    may_keep: bool = True
+    kind: str = str(Kind.KEPT)
     noun: str = "document"
     trusted_origins: tuple[_Origin, ...] = ()
 
@@ -87,11 +87,10 @@ def read_app(folder: Path) -> App:
         raise BuildError(
             f'{folder}/pyproject.toml: entry must be "module:app", not {table.entry!r}'
         )
-    if table.durability not in set(Durability):
-        raise BuildError(
-            f'{folder}/pyproject.toml: durability must be "disk" or "browser", '
-            f"not {table.durability!r}"
-        )
+    for setting, choices in ("durability", Durability), ("kind", Kind):
+        if (value := getattr(table, setting)) not in set(choices):
+            allowed = " or ".join(f'"{one}"' for one in choices)
+            raise BuildError(f"{folder}/pyproject.toml: {setting} must be {allowed}, not {value!r}")
     states = project.get("entry-points", {}).get("wraft.states", {})
     return App(
         folder=folder,
@@ -104,7 +103,7 @@ def read_app(folder: Path) -> App:
         scripts=tuple(_find_file(folder, "script", script) for script in table.scripts),
         picture=_find_file(folder, "picture", table.picture) if table.picture else None,
         durability=Durability(table.durability),
-        may_keep=table.may_keep,
+        kind=Kind(table.kind),
         noun=table.noun,
         trusted_origins=table.trusted_origins,
         state=next(iter(states), ""),

@@ -254,7 +254,7 @@ def _write_pages(
             "noun": app.noun,
             "state": app.state,
             "durability": app.durability,
-            "may_keep": app.may_keep,
+            "kind": app.kind,
             "python": files,
         }
         pages[f"{app.name}/"] = app_page(

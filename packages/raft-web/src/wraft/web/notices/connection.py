@@ -6,7 +6,7 @@ connects to them directly or through a relay.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from wraft.core import is_keeper
@@ -53,6 +53,10 @@ class ConnectionFailures:
         elif isinstance(event, PeerConnected | PeerLeft):
             self._unreachable.discard(event.peer)
 
+    def on_connected(self, peers: Iterable[str]) -> None:
+        """Forget the failures of devices that are connected in another way, through a keeper."""
+        self._unreachable.difference_update(peers)
+
     def describe(self, introducer: str, reason: str | None, *, offline: bool = False) -> str:
         """Say what fails and what to do; "" if nothing does.
 
@@ -73,18 +77,15 @@ class ConnectionFailures:
         return UNREACHABLE if self._unreachable else ""
 
 
-def no_webrtc_notice(noun: str, *, has_keepers: bool, is_sender: bool) -> str:
-    """Say what a browser without WebRTC can do about data that no keeper has.
+def no_webrtc_notice(noun: str, *, is_sender: bool) -> str:
+    """Say what a browser without WebRTC can do on a site that has no keeper to relay for it.
 
     :param is_sender: this device has the data and needs no other one
     """
-    if is_sender and has_keepers:
-        advice = f"To share this {noun}, choose “Always available”."
-    elif is_sender:
+    if is_sender:
         advice = f"To share this {noun}, save it as a file and open that in another browser."
     else:
-        ask = ", or ask its sender to choose “Always available”" if has_keepers else ""
-        advice = f"This {noun} is not on a server. Open the link in another browser{ask}."
+        advice = "Open the link in another browser."
     return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
 
 

@@ -75,6 +75,8 @@ _WAIT: Final = "Changes wait here."
 _ALONE: Final = "Nobody else is connected."
 _MAY_CLOSE: Final = "You can close this page."
 
+CHANGING_KIND: Final = Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open.")
+
 MESSAGES: Final = (
     Row(
         "closed",
@@ -182,11 +184,11 @@ MESSAGES: Final = (
         Saving(Level.FRAGILE, "Saving…", "Keep this page open."),
     ),
     Row(
-        "the votes move to keepers, or back",
+        "the votes move to keepers",
         lambda now: (
             any(map(is_keeper, now.status.outgoing + now.status.voters)) and not now.on_servers
         ),
-        Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open."),
+        Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open."),
     ),
     Row(
         "reaches the majority only through its leader",

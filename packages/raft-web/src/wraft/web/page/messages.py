@@ -17,6 +17,9 @@ MAX_MESSAGES: Final = 3
 BRIEF: Final = 8.0
 """Seconds for which good news is shown."""
 
+KIND_NAMES: Final = {"devices": "Only on our devices", "kept": "Always available"}
+"""What pages call each kind of cluster."""
+
 
 def button(
     label: str, name: str, on_click: Callable[[], object], kind: str = "plain", **more: object

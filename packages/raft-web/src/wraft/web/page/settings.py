@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common.cluster_key import Durability, Kind, new_key
 from wraft.transport.webrtc.signalling import ADDRESS_DESCRIPTION, is_introducer_address
 
 _PATH: Final = re.compile(r"/\S*")
@@ -30,7 +30,7 @@ class Settings(msgspec.Struct, frozen=True):
     noun: str = "document"  # what the app calls its data, in the shell's messages
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it
     durability: Durability = Durability.DISK  # the preselected mode of a new cluster
-    may_keep: bool = True  # False: the app uses no keepers, whatever the site has
+    kind: Kind = Kind.KEPT  # the default for a new cluster, if the site has keepers
     introducer: str | tuple[str, ...] = "/v1"  # or several; see `urls.introducer_urls`
     hosts: tuple[str, ...] = ()
     target_size: int = 3
@@ -64,6 +64,11 @@ class Settings(msgspec.Struct, frozen=True):
                 "of voters tolerates no more failures than one voter less"
             )
         self._check_keepers()
+
+    def new_key(self, kind: Kind | None = None, durability: Durability | None = None) -> str:
+        """Generate a key with the app's defaults. Without keepers, it is always devices-only."""
+        kind = (kind or self.kind) if self.keepers else Kind.DEVICES
+        return new_key(durability or self.durability, kind)
 
     def _check_keepers(self) -> None:
         keepers = self.keepers

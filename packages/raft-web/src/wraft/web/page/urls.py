@@ -19,6 +19,7 @@ from urllib.parse import urljoin
 from wraft.transport.common.cluster_key import (
     LINK_QUERY,
     InvalidInvitationError,
+    Kind,
     ViewKey,
     is_key,
     parse_invitation,
@@ -29,6 +30,9 @@ from wraft.transport.common.cluster_key import (
 
 OVERVIEW: Final = "overview"
 """The fragment of the page that lists all that is stored in this browser."""
+
+NEW: Final = {f"new-{kind}": kind for kind in Kind}
+"""The fragments that create a cluster of each kind."""
 
 OWNER_QUERY: Final = f"{LINK_QUERY}&owner"
 """The query of an owner link. It is not secret, because it only prevents accidents."""
@@ -42,6 +46,7 @@ class Fragment(NamedTuple):
     invalid: bool = False  # neither a key nor a route
     overview: bool = False  # the user asks for `OVERVIEW`
     view_key: ViewKey | None = None  # of a view-only link, which has no `key`
+    new: Kind | None = None  # the user asks for a new cluster of this kind
 
 
 def parse_fragment(fragment: str) -> Fragment:
@@ -51,12 +56,12 @@ def parse_fragment(fragment: str) -> Fragment:
     such a link.
     """
     text = fragment.removeprefix("#")
-    if not text:
-        return Fragment(None)
     if text == OVERVIEW:
         return Fragment(None, overview=True)
-    if text.startswith("/"):
-        return Fragment(None, text)
+    if text in NEW:
+        return Fragment(None, new=NEW[text])
+    if not text or text.startswith("/"):
+        return Fragment(None, text or "/")
     head, slash, tail = text.partition("/")
     if (view_key := find_view_key(head)) and str(view_key) == head.lower():
         return Fragment(None, slash + tail or "/", view_key=view_key)

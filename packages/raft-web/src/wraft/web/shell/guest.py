@@ -20,7 +20,7 @@ from pyodide.code import run_js
 from wraft.core import Stopped
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
-from wraft.transport.common.cluster_key import LINK_QUERY, new_key, parse_invitation
+from wraft.transport.common.cluster_key import LINK_QUERY, parse_invitation
 from wraft.web.app import CannotJoin
 from wraft.web.document import Document, Region
 from wraft.web.elements import make
@@ -85,7 +85,7 @@ class Guest:
         if key is not None:
             key = parse_invitation(key)
         elif create:
-            key = new_key(self._settings.durability)
+            key = self._settings.new_key()
         elif not self._settings.link:
             key = _invitation_in_address()
         async with AsyncExitStack() as stack:
@@ -216,7 +216,7 @@ class Guest:
         if display is None:
             raise Stopped(self.error)
         if display.keeping is None:
-            raise ValueError("There are no keepers: name them in join(..., keepers=[...])")
+            raise ValueError("This room is devices-only. Create one with join(..., keepers=[...])")
         await display.keeping.keep()
 
     # --- events ---------------------------------------------------------------------------------

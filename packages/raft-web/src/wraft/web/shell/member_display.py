@@ -11,9 +11,10 @@ from wraft.core import Removed
 from wraft.core.errors import MissingRelease
 from wraft.web import html as h
 from wraft.web.administration.panel import status_rows
-from wraft.web.notices.connection import OFFLINE, VersionNotices, no_webrtc_notice
+from wraft.web.notices.connection import VersionNotices, no_webrtc_notice
 from wraft.web.notices.errors import outdated_notice
 from wraft.web.notices.saving import (
+    CHANGING_KIND,
     CatchUpNotices,
     Saving,
     describe_saving,
@@ -35,13 +36,15 @@ from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
+    from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.administration.new_link import NewLink
     from wraft.web.administration.panel import AdministrationPanel
     from wraft.web.app import Page
     from wraft.web.document import Document
     from wraft.web.notices.connection import ConnectionFailures
-    from wraft.web.shell.invitation import Invitation, Keeping
+    from wraft.web.shell.invitation import Invitation
+    from wraft.web.shell.keeping import Keeping
     from wraft.web.shell.old_versions import OldVersions
     from wraft.web.shell.window_member import WindowMember
     from wraft.web.storage.cluster_store import ClusterStore
@@ -57,11 +60,12 @@ class MemberDisplay:
     node: Node[Any, Any]
     room: WindowMember
     transport: BrowserTransport
+    keepers: KeeperTransport | None  # None if the site has none
     connection: ConnectionFailures
     panel: AdministrationPanel
     invitation: Invitation
     new_link: NewLink
-    keeping: Keeping | None  # None if the site has no keepers
+    keeping: Keeping | None  # None for a devices-only cluster
     old_versions: OldVersions | None  # None with `join`, whose page cannot open a restored one
 
     def __post_init__(self) -> None:
@@ -93,6 +97,7 @@ class MemberDisplay:
         self.new_link.on_status(node.status())
         self.room.presence.update()
         self._choose_screen()
+        self.new_link.announce(self.invitation.open)
         document.show("bar", self._view)
         if document.app is None:
             self._show_opening()
@@ -128,7 +133,7 @@ class MemberDisplay:
         for text in self._versions.update(status.incompatible):
             messages.show(text)
         self._has_met_others |= bool(status.connected)
-        if status.closed:
+        if status.closed and not self.new_link.is_changing_kind:
             self.invitation.close()
         self.new_link.on_status(status)
         self.room.presence.update()
@@ -181,7 +186,7 @@ class MemberDisplay:
             document.redraw()
         if not document.is_hidden():
             self.room.pending.watch()  # for changes from before a reload
-            self.panel.poll(status)
+            self.panel.poll(status, is_replaced=bool(self.new_link.notice(status)))
             if self._describe_saving(status) != self._saving:
                 document.redraw()
 
@@ -213,15 +218,11 @@ class MemberDisplay:
             self.document.messages.show(replay_notice(self.document.settings.noun))
             return
         try:
-            text = encode_file(self.store.app, self.room.optimistic_state)
+            text = encode_file(self.store.app, self.room.optimistic_state, self.store.kind)
         except Exception as error:  # noqa: BLE001  (the app's code)
             self.document.messages.show(f"The file could not be made: {error_text(error)}.")
         else:
             self.document.download(text)
-
-    def _ask_for_new_link(self) -> None:
-        self.invitation.close()
-        self.new_link.open_dialog()
 
     # --- texts ----------------------------------------------------------------------------------
 
@@ -243,15 +244,22 @@ class MemberDisplay:
         )
         return whole, error
 
+    def _introducer_state(self) -> str:
+        """Without WebRTC, devices meet at the keepers instead."""
+        if self.document.has_webrtc() or self.keepers is None:
+            return str(self.transport.introducer_state)
+        if any(one.connected for one in self.keepers.keepers):
+            return "joined"
+        return "lost" if any(one.error for one in self.keepers.keepers) else "connecting"
+
     def _connection_error(self) -> str:
-        introducer, offline = str(self.transport.introducer_state), self.document.is_offline()
-        if self.document.has_webrtc():
-            return self.connection.describe(introducer, self.transport.error, offline=offline)
-        status, noun = self.node.status(), self.document.settings.noun
-        if self.keeping is not None and not (self.keeping.is_ready and self.keeping.lacks_copy()):
-            return OFFLINE if offline else ""
-        is_sender = status.leader == status.node_id
-        return no_webrtc_notice(noun, has_keepers=self.keeping is not None, is_sender=is_sender)
+        document, status = self.document, self.node.status()
+        if not document.has_webrtc() and self.keepers is None:
+            is_sender = status.leader == status.node_id
+            return no_webrtc_notice(document.settings.noun, is_sender=is_sender)
+        self.connection.on_connected(status.connected)
+        introducer, offline = self._introducer_state(), document.is_offline()
+        return self.connection.describe(introducer, self.transport.error, offline=offline)
 
     def _outdated_notice(self, status: Status) -> str:
         error = self._borrowed and self._borrowed.error
@@ -269,6 +277,8 @@ class MemberDisplay:
         return "" if self.keeping is None else self.keeping.notice(status)
 
     def _describe_saving(self, status: Status) -> Saving:
+        if self.new_link.is_changing_kind:
+            return CHANGING_KIND
         return describe_saving(
             status,
             is_borrowed=self.room.borrowed is not None,
@@ -278,7 +288,7 @@ class MemberDisplay:
         )
 
     def _opening(self) -> Opening:
-        status, introducer = self.node.status(), str(self.transport.introducer_state)
+        status, introducer = self.node.status(), self._introducer_state()
         if self._is_wrong:
             return Opening(replay_notice(self.document.settings.noun), may_last=True)
         if notice := self.new_link.notice(status) or self._outdated_notice(status):
@@ -314,9 +324,7 @@ class MemberDisplay:
             aria_label="Status",
             data_part="bar",
         )
-        is_owner = self.room.is_owner
-        new_link = self._ask_for_new_link if is_owner and self.new_link.can_make(status) else None
-        invitation = self.invitation.view(status, error, new_link, is_owner=is_owner)
+        invitation = self.invitation.view(status, error, is_owner=self.room.is_owner)
         return bar, invitation, self.new_link.dialog(), self.room.presence.dialog()
 
     def _menu(self) -> h.Child:

@@ -24,6 +24,7 @@ from wraft.transport.common import (
     CombinedTransport,
     new_member_id,
 )
+from wraft.transport.common.cluster_key import Kind
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.identity import Identity, make_owner
@@ -33,7 +34,8 @@ from wraft.web.notices.connection import (
     event_notice,
 )
 from wraft.web.page.urls import introducer_urls
-from wraft.web.shell.invitation import Invitation, Keeping
+from wraft.web.shell.invitation import Invitation
+from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.old_versions import OldVersions
 from wraft.web.shell.window_member import WindowMember
@@ -142,7 +144,7 @@ class MemberRunner:
         urls = introducer_urls(settings.introducer, document.address)
         transport = self._connect(urls, store.key, on_event=partial(self._on_event, connection))
         keepers = None
-        if settings.keepers and settings.may_keep:
+        if settings.keepers:  # For a devices-only cluster, they only relay.
             keepers = self._keepers_of(store.key, on_event=lambda _: document.redraw())
         storage = store.open(member, on_lost=self._on_storage_lost)
         parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
@@ -208,7 +210,9 @@ class MemberRunner:
             keep_copy=lambda: self._old_versions.keep(node.state, "replaced"),
             on_removed=new_link.offer,
         )
-        keeping = None if keepers is None else Keeping(document, node, keepers, page.make_state())
+        keeping = None
+        if keepers is not None and store.kind is Kind.KEPT:
+            keeping = Keeping(document, node, keepers, page.make_state())
         return MemberDisplay(
             document=document,
             page=page,
@@ -216,9 +220,10 @@ class MemberRunner:
             node=node,
             room=room,
             transport=transport,
+            keepers=keepers,
             connection=connection,
             panel=panel,
-            invitation=Invitation(document, store.key, keeping, self._platform),
+            invitation=Invitation(document, store.key, keeping, new_link, self._platform),
             new_link=new_link,
             keeping=keeping,
             old_versions=self._old_versions if settings.entry else None,

@@ -204,7 +204,8 @@ class OldVersions:
         """
         try:
             text, nothing = (
-                encode_file(self._store.app, one) for one in (state, self._make_state())
+                encode_file(self._store.app, one, self._store.kind)
+                for one in (state, self._make_state())
             )
         except Exception:  # noqa: BLE001  (the app's code)
             return False
@@ -296,7 +297,7 @@ class OldVersions:
     def _ask_to_restore(self, saved_at: int, file: str) -> None:
         document, noun = self._document, self._document.settings.noun
         lines = (
-            f"The version of {document.time_text(saved_at)} gets its own link and settings.",
+            f"The version of {document.time_text(saved_at)} gets its own link.",
             f"The current {noun} stays as it is, under “Your {noun}s”.",
             "Others see the restored one only if you invite them to it.",
         )
@@ -304,7 +305,7 @@ class OldVersions:
         document.dialog.ask(question, lambda: document.spawn(self._restore(file)))
 
     async def _restore(self, file: str) -> None:
-        new = self._store.with_key(new_key(self._store.durability))
+        new = self._store.with_key(new_key(self._store.durability, self._store.kind))
         try:
             await new.create(decode_file(file, new.app, self._make_state()))
         except (BadFile, StorageError) as error:

@@ -85,7 +85,7 @@ def describe_opening(
     :param error: see `notices.connection`
     :param is_stuck: this has lasted for a while
     """
-    # The server has a copy, but no majority: somebody has begun to change where the data is stored.
+    # The server has a copy, but no majority: its creator left while handing over the vote.
     needs_device = not all(map(is_keeper, (*status.voters, *status.outgoing)))
     if is_stuck and needs_device and all(map(is_keeper, status.connected)):
         return Opening(_nobody_text(noun), may_last=True)

@@ -12,13 +12,13 @@ from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common.cluster_key import (
     Durability,
     InvalidInvitationError,
+    Kind,
     durability_of,
-    new_key,
     parse_invitation,
 )
 from wraft.web import html as h
 from wraft.web.identity import make_owner
-from wraft.web.page.messages import Question, button, choice, error_text, size_text
+from wraft.web.page.messages import KIND_NAMES, Question, button, choice, error_text, size_text
 from wraft.web.page.urls import find_view_key, format_fragment, is_owner_link
 from wraft.web.storage.cluster_store import (
     ClusterStore,
@@ -27,12 +27,16 @@ from wraft.web.storage.cluster_store import (
     delete_pending_changes,
     stored_clusters,
 )
-from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file
+from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file, kind_of_file
 
 if TYPE_CHECKING:
     from wraft.web.document import Document
 
 _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}
+_KINDS: Final = {
+    Kind.DEVICES: "You must be there together.",
+    Kind.KEPT: "This site stores an encrypted copy.",
+}
 _DURABILITIES: Final = {
     Durability.DISK: ("When it is on the disk", "A browser crash loses nothing."),
     Durability.BROWSER: (
@@ -116,9 +120,11 @@ class Overview:
             )
             for one, texts in _DURABILITIES.items()
         ]
+        has_choice = bool(self._document.settings.keepers)
         return h.div(
+            has_choice and h.ul(map(self._kind_row, Kind), class_="rows"),
             h.p(
-                button(f"New {noun}", "start", self._start, "primary"),
+                not has_choice and button(f"New {noun}", "start", self._start, "primary"),
                 h.button("Open a saved file", on_click=choose_file, data_testid="open-file"),
                 h.input(type="file", hidden=True, on_change=h.with_event(self._on_file)),
                 class_="buttons",
@@ -128,6 +134,15 @@ class Overview:
                 h.fieldset(h.legend("When is a change saved?"), choices, class_="choice"),
             ),
             class_="card",
+        )
+
+    def _kind_row(self, kind: Kind) -> h.Element:
+        settings, name = self._document.settings, KIND_NAMES[kind]
+        label, start = f"New {settings.noun}", partial(self._start, kind)
+        testid, style = ("start", "primary") if kind is settings.kind else ("start-other-kind", "")
+        return h.li(
+            h.span(h.b(name), h.small(_KINDS[kind])),
+            button(label, testid, start, style, aria_label=f"{label}: {name}"),
         )
 
     def _join_card(self) -> h.Element:
@@ -153,8 +168,8 @@ class Overview:
     def _select(self, durability: str) -> None:
         self._durability = Durability(durability)
 
-    def _start(self) -> None:
-        self._enter(new_key(self._durability), bootstrap=True)
+    def _start(self, kind: Kind | None = None) -> None:
+        self._enter(self._document.settings.new_key(kind, self._durability), bootstrap=True)
 
     def _enter(self, key: str, *, bootstrap: bool) -> None:
         if not self._entered:  # It may be a double click.
@@ -172,11 +187,13 @@ class Overview:
         app, messages = self._document.settings.name, self._document.messages
         messages.clear()  # messages about earlier attempts
         try:
-            state = decode_file(await _read(file), app, self._make_state())
+            text = await _read(file)
+            state = decode_file(text, app, self._make_state())
         except BadFile as error:
             messages.show(f"{error} Nothing was changed.")
             return
-        store = ClusterStore(self._area, self._browser, app, new_key(self._durability))
+        key = self._document.settings.new_key(kind_of_file(text), self._durability)
+        store = ClusterStore(self._area, self._browser, app, key)
         try:
             await store.create(state)
         except StorageError as error:

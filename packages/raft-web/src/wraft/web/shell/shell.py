@@ -93,6 +93,8 @@ class Shell:
             await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
         elif fragment.overview:
             await self._show_overview()
+        elif fragment.new is not None:
+            await self._enter(self._settings.new_key(fragment.new), bootstrap=True)
         else:
             await self._open_last()
 
@@ -186,7 +188,7 @@ class Shell:
         elif fragment.invalid:
             history.replaceState(None, "", format_fragment(runner.store.key, runner.route))
             self._messages.show("This app has no page with the address that you typed.", "note")
-        elif text or str(location.href).endswith("#"):
+        elif text.startswith("#/") or str(location.href).endswith("#"):
             # The user or an app's link gave a route without the key. Replace this entry of the
             # history, so that neither "back" nor a reload leaves the cluster.
             history.replaceState(None, "", format_fragment(runner.store.key, fragment.route))

@@ -19,7 +19,7 @@ from wraft.core import StorageInUse
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.common.cluster_key import Durability, ViewKey, new_key
+from wraft.transport.common.cluster_key import Durability, ViewKey
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
@@ -156,8 +156,7 @@ class Tab:
 
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a view-only link until the page is closed."""
-        settings, address = self._document.settings, self._document.address
-        keepers = introducer_urls(settings.keepers if settings.may_keep else (), address)
+        keepers = introducer_urls(self._document.settings.keepers, self._document.address)
         self.viewing = Viewing(self._document, page, key, route)
         await self.viewing.run(keepers, BrowserPlatform(), self._token())
 
@@ -271,7 +270,7 @@ async def last_or_new(settings: Settings) -> AsyncIterator[tuple[str, bool, Call
     release = lock.release if lock else lambda: None
     try:
         last = last_bookmark(local_area(), settings.name)
-        yield new_key(settings.durability) if last is None else last.key, last is None, release
+        yield settings.new_key() if last is None else last.key, last is None, release
     finally:
         release()
 

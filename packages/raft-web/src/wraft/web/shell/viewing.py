@@ -112,7 +112,7 @@ class Viewing:
         if status.has_no_copy:
             return "It may be out of date. " * is_shown + (
                 f"A view-only link works only while the server stores the {noun}, and it does not. "
-                "Ask the sender to choose “Always available” under “Invite”."
+                "Ask the sender to open it again."
             )
         error = "This device is offline." if self._document.is_offline() else status.error
         if is_shown:

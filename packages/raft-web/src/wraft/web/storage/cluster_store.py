@@ -32,7 +32,7 @@ from wraft.storage.localstorage import (
     usage,
 )
 from wraft.transport.common import new_member_id
-from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of
+from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of, kind_of
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.storage.browser_storage import BrowserStorage
 
@@ -78,6 +78,7 @@ class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
     used: float  # seconds since 1970: when the cluster was last opened
     title: str = ""  # of the page, which the app may set
     moved_to: str = ""  # the key of the new link that has replaced this one; `used` is 0 then
+    is_hidden: bool = False  # It is listed and deleted as a part of the cluster `moved_to`.
 
 
 class ClusterStore:
@@ -91,6 +92,7 @@ class ClusterStore:
     def __init__(self, area: Area, browser: Browser, app: str, key: str) -> None:
         self.key = key
         self.durability = durability_of(key)
+        self.kind = kind_of(key)
         self.name = cluster_name(key)
         self.app = app
         self.area = area
@@ -205,12 +207,18 @@ class ClusterStore:
         others = self.others(_bookmarks(self.area, self.app))
         return [one for one in others if one.newest_key() == self.key]
 
-    def move_to(self, new: ClusterStore, now: float) -> None:
-        """Let `new` take this cluster's place. It deletes nothing. Raises the browser's refusal."""
-        title = bookmark.title if (bookmark := self.find_bookmark()) else ""
+    def move_to(self, new: ClusterStore, now: float, *, hide: bool = False) -> None:
+        """Let `new` take this cluster's place. Raises the browser's refusal.
+
+        This deletes nothing, because the browser may not have written the new bookmark to disk yet.
+
+        :param hide: stop listing this cluster separately, unless it has a version set aside
+        """
+        old = self.find_bookmark() or Bookmark(self.key, 0)
+        hide = (hide or old.is_hidden) and not keys_under(self.area, self.item_key(OLD_VERSIONS))
         if new.find_bookmark() is None:
-            new.save_bookmark(now, title)
-        self._write_bookmark(Bookmark(self.key, 0, title, new.key))
+            new.save_bookmark(now, old.title)
+        self._write_bookmark(Bookmark(self.key, 0, old.title, new.key, hide))
 
 
 def _mismatch(what: str) -> StorageMismatch:
@@ -351,6 +359,7 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
             + usage(area, _BOOKMARK.format(app=app, name=name)),
         )
         for name in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
+        if not (name in bookmarks and bookmarks[name].is_hidden)
     ]
     return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))
 
@@ -379,6 +388,9 @@ async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> No
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
     """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
+    for earlier, bookmark in _bookmarks(area, app).items():
+        if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
+            await delete_cluster(area, browser, app, earlier)
     await clear_cluster(area, browser, app, name)
     delete_pending_changes(area, app, name)
     for prefix in (OLD_VERSIONS, DAILY_VERSIONS):

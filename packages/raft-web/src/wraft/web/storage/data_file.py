@@ -4,7 +4,8 @@
 
 `state` has the fields of the State. If JSON cannot hold them exactly, or the State makes its own
 snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
-key, the members or the log.
+key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other file
+opens as a devices-only cluster, so that opening it never uploads private data.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ import msgspec
 from wraft.core import SnapshotState
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import SchemaMismatch, StateDecoder
+from wraft.transport.common.cluster_key import Kind
 from wraft.transport.common.decoding import Count, JsonDecoder
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
@@ -33,19 +35,20 @@ class BadFile(Exception):
 class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     app: str
     state_version: Count
+    kind: Kind = Kind.DEVICES
     state: msgspec.Raw = msgspec.Raw()
     snapshot: bytes | None = None
 
 
-def encode_file(app: str, state: Any) -> str:
+def encode_file(app: str, state: Any, kind: Kind = Kind.DEVICES) -> str:
     """Return the text of a file with this state. Raises what the State's `snapshot` raises."""
     version = stored_version(state)
     if isinstance(state, SnapshotState):
-        file = _File(app, version, snapshot=state.snapshot())
+        file = _File(app, version, kind, snapshot=state.snapshot())
     elif fields := _exact_json(state):
-        file = _File(app, version, state=msgspec.Raw(fields))
+        file = _File(app, version, kind, state=msgspec.Raw(fields))
     else:
-        file = _File(app, version, snapshot=msgspec.msgpack.encode(state))
+        file = _File(app, version, kind, snapshot=msgspec.msgpack.encode(state))
     return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"
 
 
@@ -79,6 +82,12 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
         raise BadFile(f"This file does not fit this version of the page: {error}.") from error
     except Exception as error:  # The app's `restore` may raise anything.
         raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
+
+
+def kind_of_file(text: str) -> Kind:
+    """Return the kind of the cluster that saved a file. `decode_file` must have accepted it."""
+    file: _File = JsonDecoder(_File).decode(text)
+    return file.kind
 
 
 def _decode_state(file: _File, empty: Any) -> Any:
