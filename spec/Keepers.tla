@@ -52,11 +52,9 @@ Init == /\ node = [n \in Node |-> New]
 (* election.campaigns: a member without a vote may campaign where keepers vote, even recovering. *)
 Campaign(m, t) ==
   LET s == node[m]
-      wasVoter == s.log # <<>> /\ Stage(s.log) > 0 /\ Stage(Upto(s.log, s.commit)) < Stage(s.log)
-                  /\ m \in Voters(<<[term |-> 0, stage |-> Stage(s.log) - 1]>>)
   IN /\ t > s.term
      /\ \/ IsKept(s.log) /\ m \notin Voters(s.log)
-        \/ (m \in Voters(s.log) \/ wasVoter) /\ (~s.recovering \/ ~Has("recovering"))
+        \/ m \in Voters(s.log) /\ (~s.recovering \/ ~Has("recovering"))
      /\ node' = [node EXCEPT ![m] = [Follow(s, t) EXCEPT !.role = "candidate", !.voted = TRUE,
                                                          !.votes = {m} \cap Voters(s.log)]]
      /\ UNCHANGED <<led, crashed, error>>
@@ -194,6 +192,6 @@ StateMachineSafety == \A n \in Node : /\ \A t \in 1..MaxTerm : Agree(node[n], le
                                       /\ node[n].commit = 0 \/ \E t \in 1..MaxTerm : led[t].commit >= node[n].commit
 
 Kept == <<Keeper>>
-On   == <<Member, Keeper>>
-Off  == <<Keeper, {CHOOSE m \in Member : TRUE}>>
+Handover == <<Member, Keeper>>
+Replacement == LET old == CHOOSE k \in Keeper : TRUE IN <<{old}, Keeper \ {old}>>
 =============================================================================

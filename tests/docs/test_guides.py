@@ -64,7 +64,7 @@ class Reader:
 
     def start_member(self, options: str) -> None:
         """Start `db1` as a cluster of one."""
-        self.shell("wraft new --out cluster.key")
+        self.shell(f"wraft new --out cluster.key {'--kept' if '--keeper' in options else ''}")
         self.shell(f"{RUN} --data db1 {options} > db1.log 2>&1 &")
         self.shell("wraft init --data db1 --alone")
 

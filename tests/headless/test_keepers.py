@@ -42,7 +42,7 @@ class Processes:
         self.keepers: list[KeeperProcess] = []
         self.members: list[MemberProcess] = []
         self._folder = folder
-        assert wraft("new", "--out", folder / "key").code == 0
+        assert wraft("new", "--kept", "--out", folder / "key").code == 0
 
     def start_keeper(self, *options: str) -> KeeperProcess:
         self.keepers.append(KeeperProcess(self._folder / f"keeper{len(self.keepers)}"))
@@ -93,11 +93,45 @@ def test_processes_that_never_run_together_share_their_data(processes: Processes
     wait_until(lambda: ann.call("status").code == ExitCode.NO_LEADER)
     advice = ann.call("doctor").out
     assert "Start the missing keepers" in advice
-    assert "both keys" in advice  # A rotation that it has missed looks the same.
     wait_until(lambda: "no keeper was reached" in ann.log)
     stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
     assert ann.status["cluster"].encode() in stored  # So a search can find something.
     assert b"secret" not in stored
+
+
+def test_a_kept_cluster_is_not_initialized_without_a_keeper(processes: Processes) -> None:
+    ann = processes.start_member("ann", "--listen", "127.0.0.1:0")
+    assert "Run the member with --keeper" in ann.call("init", "--alone").error
+    assert not ann.status["voters"]
+
+
+def test_a_backup_moves_the_data_to_a_key_of_either_kind(
+    processes: Processes, tmp_path: Path
+) -> None:
+    keeper = processes.start_keeper()
+    member = processes.start_member("ann", "--listen", "127.0.0.1:0")
+    member.run("init")
+    member.run("put", "colour", "red")
+    for name, is_kept in ("rotated", True), ("devices", False), ("kept", True):
+        copies = list(filter(is_keeper, member.status["voters"]))
+        backup = tmp_path / f"{name}.backup"
+        member.run("backup", backup)
+        member.stop()
+        (tmp_path / "key").write_text(wraft("new", *["--kept"] * is_kept).out)
+        assert wraft("restore", backup, "--data", tmp_path / name, "--alone").code == 0
+        member = processes.start_member(name)
+        wait_until(lambda: member.report["keepers"][0]["connected"])  # noqa: B023  called immediately
+        assert ("It has no vote" in member.call("doctor").out) == is_kept
+        if is_kept:
+            member.run("members keep")
+            member.kill()
+            member = processes.start_member(f"after-{name}")
+        else:
+            assert "wraft new --kept" in member.call("members keep").error
+        assert member.run("get", "colour", "--timeout", "90") == "red\n"
+        for copy in copies:
+            assert wraft_process("keeper", "delete", keeper.folder, copy).code == 0
+        assert wraft_process("keeper", "list", keeper.folder).out.count("@") == is_kept
 
 
 def test_a_keeper_that_is_killed_under_load_loses_no_write(processes: Processes) -> None:
@@ -152,9 +186,6 @@ def test_a_forced_cluster_replaces_the_old_copy_only_on_request(processes: Proce
 
     bob = processes.start_member("bob")
     assert bob.run("get", "eggs", "--timeout", "90") == "2\n"
-    bob.run("members keep", "--off")
-    assert bob.status["voters"] == [bob.node_id]
-    assert bob.report["keepers"][0]["keeper_id"] is None
 
 
 @pytest.mark.nightly
@@ -180,7 +211,7 @@ def test_a_kept_cluster_is_restored_in_the_documented_order(
     assert bob.run("get", "size") == "2\n"
 
 
-def test_a_full_copy_is_shown(processes: Processes) -> None:
+def test_a_full_copy_is_shown_and_can_be_backed_up(processes: Processes, tmp_path: Path) -> None:
     processes.start_keeper("--keep-copy-bytes", "100000")
     ann = processes.start_member("ann")
     ann.run("init")
@@ -195,39 +226,32 @@ def test_a_full_copy_is_shown(processes: Processes) -> None:
     assert int(json.loads(ann.run("state", "--local"))["revision"]) < 9
     assert ann.call("status").code != ExitCode.DONE
     assert "that keeper's log and limits" in ann.call("doctor").out
+    ann.run("backup", tmp_path / "backup")
 
 
 @pytest.mark.nightly
-def test_kills_while_keeping_is_turned_on_and_off_lose_no_write_and_leave_no_copy(
-    processes: Processes,
-) -> None:
+@pytest.mark.parametrize("configurations", [1, 2, 3])
+def test_kills_during_the_handover_lose_no_write(processes: Processes, configurations: int) -> None:
     keeper, rng = processes.start_keeper(), Random()
-    addresses = [f"127.0.0.1:{port}" for port in free_ports(2)]
-    ann, bob = (
-        processes.start_member(name, "--listen", own, "--join", ",".join(addresses))
-        for name, own in zip(("ann", "bob"), addresses, strict=True)
-    )
-    everybody: list[MemberProcess | KeeperProcess] = [ann, bob, keeper]
-    ann.run("init", "--alone")
-    with writing([ann, bob]) as writers, ThreadPoolExecutor() as pool:
-        for _ in range(3):
-            before, asked = ann.status, rng.choice((ann, bob))
-            is_kept = any(map(is_keeper, before["voters"]))
-            command = ("members", "keep", "--off") if is_kept else ("members", "keep")
-            change = pool.submit(wraft_process, *command, "--data", asked.directory)
-            steps = rng.randint(1, 3)  # Turning it on takes three configurations, and off two.
-            seen = {before["configuration_index"]}
-            while len(seen) <= steps and not change.done():
-                seen.add(asked.status["configuration_index"])
-            victims = rng.sample(everybody, rng.randint(1, 3))
-            for victim in victims:
-                victim.kill()
-            for victim in victims:
-                victim.start()
-            print(is_kept, seen, [everybody.index(one) for one in victims], change.result())
-            writers.wait_for_writes()
-        for words in "members keep --off", "members keep":
-            ann.run(words, "--timeout", "90")
-    ann.run("members keep --off", "--timeout", "90")
-    [copy] = ann.report["keepers"]
-    assert (copy["connected"], copy["keeper_id"]) == (True, None)
+    ann = processes.start_member("ann")
+    ann.run("init")
+    ann.stop()
+    ann.run("force-new-cluster", "--yes")
+    ann.start()
+    both: list[MemberProcess | KeeperProcess] = [ann, keeper]
+    with writing([ann]) as writers, ThreadPoolExecutor() as pool:
+        seen = {ann.status["configuration_index"]}
+        change = pool.submit(wraft_process, "members", "keep", "--replace", "--data", ann.directory)
+        while len(seen) <= configurations and not change.done():
+            seen.add(ann.status["configuration_index"])
+        victims = rng.sample(both, rng.randint(1, 2))
+        for victim in victims:
+            victim.kill()
+        for victim in victims:
+            victim.start()
+        print(seen, victims, change.result())
+        writers.wait_for_writes()
+        ann.run("members keep", "--replace", "--timeout", "90")
+    ann.kill()
+    state = processes.start_member("eve").run("state", "--timeout", "90")
+    assert all(f'"{key}"' in state for key in writers.acknowledged)

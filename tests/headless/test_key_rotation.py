@@ -13,7 +13,6 @@ import pytest
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft, wraft_process
-from tests.headless.test_keepers import KeeperProcess
 from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster
 from wraft.node import Client
@@ -143,33 +142,3 @@ def test_an_older_backup_is_restored_without_the_old_key(
     a.start("--key-file", new)
     assert a.run("get", "colour") == "red\n"
     assert status_with(old, new_cluster.address_of(a)).code == ExitCode.FAILED
-
-
-@only_tcp
-def test_a_kept_cluster_rotates_while_keeping_is_off(new_cluster: Cluster, tmp_path: Path) -> None:
-    old, both, new = key_files(new_cluster)
-    keeper = KeeperProcess(tmp_path / "keeper")
-    keeper.start()
-    try:
-        a = new_cluster.member("a", "--target-size", "1")
-        a.start_alone("--keeper", keeper.url)
-        wait_until(lambda: a.report["keepers"][0]["connected"])
-        a.run("members keep")
-        a.run("put", "colour", "red")
-        a.run("members keep", "--off")
-        restart(a, both)
-        a.stop()
-        a.start("--key-file", new, "--keeper", keeper.url)
-        wait_until(lambda: a.report["keepers"][0]["connected"])
-        a.run("members keep")
-        a.kill()
-
-        options = ("--keeper", keeper.url, "--state", "coordination")
-        for name, key in ("thief", old), ("b", new):
-            new_cluster.members.append(MemberProcess(tmp_path / name, *options, "--key-file", key))
-            new_cluster.members[-1].start()
-        _, thief, b = new_cluster.members
-        assert b.run("get", "colour") == "red\n"
-        wait_until(lambda: "has no copy of this cluster" in thief.call("status").out)
-    finally:
-        keeper.kill()

@@ -263,6 +263,13 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # Members of a kept cluster
     Mutant(
+        "a devices-only member believes a keeper that claims a copy",
+        "test_nothing_uploads_a_devices_only_cluster",
+        "transport/keeper/connection.py",
+        "if self.info.only_relays:",
+        "if self.info.only_relays and copy.is_closed:",
+    ),
+    Mutant(
         "only the first chunk of a snapshot is encrypted",
         "test_no_item_is_in_the_files_or_the_traffic_of_a_keeper",
         "transport/keeper/sealing.py",

@@ -15,7 +15,7 @@ SEEDS = range(15)
     [
         ("stranded-keepers", "stranded keeper"),
         ("keepers", "clones that lead"),
-        ("keeper-changes", "keeping off: done"),
+        ("keeper-changes", "replace keepers: done"),
     ],
 )
 def test_a_kept_cluster_breaks_no_invariant(name: str, event: str) -> None:

@@ -90,12 +90,12 @@ EXPECTED = {
     ),
     "keeper-changes": Expected(
         ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
-        {"keeping on: done": 80, "keeping off: done": 15, "keeper deleted its copy": 50},
+        {"first keepers: done": 30, "replace keepers: done": 65, "keeper deleted its copy": 50},
         stuck=2,
     ),
     "keepers": Expected(
         (
-            *("keeper crash", "keeper lost its disk", "slow keeper", "keeping on: done"),
+            *("keeper crash", "keeper lost its disk", "slow keeper", "replace keepers: done"),
             *("clones that lead", "recovering leaders", "non-members that lead", "fetched chunks"),
         ),
         {"one member alone": 35, "fetched entries": 1000},

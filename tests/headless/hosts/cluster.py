@@ -16,6 +16,7 @@ from tests.headless.hosts.network import TIMEOUT, Network
 from tests.headless.hosts.program import Program
 from tests.waiting import eventually
 from wraft.core import Status
+from wraft.transport.common.cluster_key import new_key
 
 MEMBER = Path(__file__).with_name("member.py")
 
@@ -89,7 +90,7 @@ class Cluster:
     def __init__(self, network: Network, introducer: str, directory: Path, *hosts: str) -> None:
         self.network = network
         self.introducer = introducer
-        self.key = secrets.token_hex(16)
+        self.key = new_key()
         self.members = [Member(host, secrets.token_hex(8)) for host in hosts]
         self._directory = directory
 

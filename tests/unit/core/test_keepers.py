@@ -183,14 +183,14 @@ async def test_a_member_that_was_away_when_keeping_began_continues_alone() -> No
     assert await people.add("bob", "second") == ["first", "second"]
 
 
-async def test_the_votes_return_to_the_members() -> None:
+async def test_the_votes_never_return_to_the_members() -> None:
     people = People()
     await people.begin()
     async with people.visit("bob") as bob:
-        await bob.admin.set_keepers([])
-        await people.keepers[0].stop()
-        assert bob.status().voters == ("bob",)
-        assert await people.add("ann", "second") == ["first", "second"]
+        with pytest.raises(InvalidConfig, match="at least one keeper"):
+            await bob.admin.set_keepers([])
+        with pytest.raises(OperationRefused, match="only keepers vote"):
+            await bob.admin.change_members(add=["bob"])
 
 
 async def test_other_keepers_take_the_place_of_the_first() -> None:

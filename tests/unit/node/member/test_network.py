@@ -46,6 +46,6 @@ def test_incomplete_options_are_refused(options: dict[str, Any], message: str) -
         Network(**options).make_transport(KEY)
 
 
-def test_two_keys_exclude_a_keeper() -> None:
-    with pytest.raises(InvalidConfig, match="wraft members keep --off"):
-        Network(listen=":0", keeper="ws://127.0.0.1/keeper/v1").make_transport(KEY, "1" * 32)
+def test_a_keeper_relays_for_each_of_two_keys() -> None:
+    transport = Network(keeper="ws://127.0.0.1/keeper/v1").make_transport(KEY, "1" * 32)
+    assert len(parts_of(transport)) == 2

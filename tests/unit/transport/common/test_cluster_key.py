@@ -7,26 +7,46 @@ import pytest
 from wraft.transport.common.cluster_key import (
     Durability,
     InvalidInvitationError,
+    Kind,
     cluster_name,
     durability_of,
     is_key,
     key_bytes,
+    kind_of,
     new_key,
     parse_invitation,
+    parse_keys,
     room_id,
 )
 
 KEY = "0123456789abcdef0123456789abcdef"
 
 
-@pytest.mark.parametrize("durability,firsts", [("disk", "01234567"), ("browser", "89abcdef")])
-def test_the_first_digit_of_a_new_key_has_the_durability(durability: str, firsts: str) -> None:
-    keys = {new_key(Durability(durability)) for _ in range(500)}
+@pytest.mark.parametrize(
+    "durability,kind,firsts",
+    [
+        ("disk", "devices", "0123"),
+        ("disk", "kept", "4567"),
+        ("browser", "devices", "89ab"),
+        ("browser", "kept", "cdef"),
+    ],
+)
+def test_the_first_digit_has_the_durability_and_the_kind(
+    durability: str, kind: str, firsts: str
+) -> None:
+    keys = {new_key(Durability(durability), Kind(kind)) for _ in range(500)}
     assert len(keys) == 500
     assert all(map(is_key, keys))
     assert {key[0] for key in keys} == set(firsts)
     for first in firsts + firsts.upper():
         assert durability_of(first + KEY[1:]) == durability
+        assert kind_of(first + KEY[1:]) == kind
+
+
+@pytest.mark.parametrize("firsts", ["04", "40", "45"])
+def test_a_kept_key_cannot_be_one_of_two(firsts: str) -> None:
+    with pytest.raises(InvalidInvitationError, match="restore it with only the new key"):
+        parse_keys("\n".join(first + KEY[1:] for first in firsts))
 
 
 def test_the_names_of_a_cluster_are_hashes_of_its_key() -> None:
@@ -37,7 +57,7 @@ def test_the_names_of_a_cluster_are_hashes_of_its_key() -> None:
 @pytest.mark.parametrize("text", ["", KEY[:-1], KEY + "0", f"{KEY}\n", "g" * 32])
 def test_anything_else_is_no_key(text: str) -> None:
     assert not is_key(text)
-    for use in durability_of, key_bytes:
+    for use in durability_of, kind_of, key_bytes:
         with pytest.raises(ValueError, match="not a cluster key: a key has 32"):
             use(text)
 

@@ -1,7 +1,6 @@
 """The real keeper behind a WebSocket on which a test sees all frames, and can change them."""
 
 import asyncio
-import secrets
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ from wraft.core import Node
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
 from wraft.transport.common import ConnectionSettings
+from wraft.transport.common.cluster_key import Kind, new_key
 from wraft.transport.keeper import KeeperEvent, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
@@ -121,7 +121,7 @@ class Room:
     """Keepers, and the members of one cluster key, which have no other network."""
 
     def __init__(self, folder: Path) -> None:
-        self.key = secrets.token_hex(16)
+        self.key = new_key(kind=Kind.KEPT)
         self.config = CONFIG
         self.keepers: list[TappedKeeper] = []
         self.storages: dict[str, MemoryStorage] = {}

@@ -118,17 +118,16 @@ async def test_it_is_live_with_two_of_three_keepers_and_connects_again(room: Roo
 
 
 @pytest.mark.slow
-async def test_it_continues_when_keeping_is_turned_on_and_off(room: Room) -> None:
-    await room.add_keeper()
+async def test_it_waits_for_a_copy_and_notices_its_loss(room: Room) -> None:
+    keeper = await room.add_keeper()
     async with watch(room) as watcher, room.visit("ann", bootstrap=True) as ann:
         await ann.node.propose("milk")
         await ann.keep()
         await watcher.sees("milk")
-        await ann.transport.stop_keeping(ann.node.admin, timeout=60)
+        await keeper.stop()
+        shutil.rmtree(keeper.folder)
+        await keeper.start()
         await eventually(lambda: watcher.status == SourceStatus(has_data=True, has_no_copy=True))
-        await ann.node.propose("eggs")
-        await ann.keep()
-        await watcher.sees("milk", "eggs")
 
 
 @pytest.mark.slow

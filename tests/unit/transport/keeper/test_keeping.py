@@ -1,21 +1,21 @@
-"""Members write through the real keeper, and turn keeping on and off."""
+"""Members write through the real keeper, unless their key is devices-only."""
 
 import asyncio
 import shutil
 import sqlite3
 from contextlib import closing
-from copy import deepcopy
 
 import pytest
 from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
 from tests.waiting import eventually
-from wraft.core import NoLeader, OperationRefused, OutcomeUnknown, RaftError, Stopped
+from wraft.core import NoLeader, OperationRefused, OutcomeUnknown, Stopped
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import FetchLog
 from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.keeper import KeeperChanged, OtherCopy, frames
+from wraft.transport.common.cluster_key import new_key
+from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 pytestmark = pytest.mark.real_clock
@@ -59,12 +59,25 @@ async def test_a_keeper_is_a_peer_only_while_it_has_a_copy(room: Room) -> None:
         assert info in [event.keeper for event in room.events if isinstance(event, KeeperChanged)]
         await ann.keep()
         assert ann.node.status().keepers == (info.keeper_id,)
-        await ann.transport.stop_keeping(ann.node.admin)
-        assert ann.transport.keepers[0].keeper_id is None
-        await eventually(lambda: not ann.node.status().connected)
-        assert await ann.node.propose("alone") == ["alone"]
-        await ann.keep()
-    assert await room.add("bob", "again") == ["alone", "again"]
+
+
+@pytest.mark.parametrize("claims_closure", [False, True])
+async def test_nothing_uploads_a_devices_only_cluster(room: Room, claims_closure: bool) -> None:
+    room.key, room.config = new_key(), replace(room.config, catch_up_timeout=0.2)
+    keeper, keeper_id = await room.add_keeper(), frames.keeper_id_of(b"secret")
+    claim = frames.Copy(keeper_id, 1, 9, 9, claims_closure, b"secret")
+    keeper.tamper = lambda frame: [claim if isinstance(frame, frames.Copy) else frame]
+    async with room.visit("ann", bootstrap=True) as ann:
+        await eventually(lambda: ann.transport.keepers[0].connected)
+        assert ann.transport.keepers == (KeeperInfo(keeper.url, connected=True, only_relays=True),)
+        for request in ann.keep, ann.transport.close_room:
+            with pytest.raises(OperationRefused, match="devices-only"):
+                await request(timeout=5)
+        with pytest.raises(OperationRefused, match="did not catch up"):
+            await ann.node.admin.set_keepers([keeper_id], timeout=60)
+        assert await ann.node.propose("milk") == ["milk"]
+    uploads = {kind.__struct_config__.tag for kind in (frames.Create, frames.Close, frames.Raft)}
+    assert uploads.isdisjoint(frame[1] for frame in keeper.traffic)
 
 
 async def test_two_addresses_of_one_keeper_have_one_vote(room: Room) -> None:
@@ -137,7 +150,6 @@ async def test_the_copy_of_another_cluster_is_deleted_only_on_request(room: Room
         await bob.node.propose("other")
         with pytest.raises(OtherCopy, match="changes that are missing"):
             await bob.keep()
-        await bob.transport.stop_keeping(bob.node.admin)
     assert await room.add("eve", "eggs") == ["milk", "eggs"]
     async with room.visit("bob") as bob:
         await bob.keep(replace=True)
@@ -184,47 +196,20 @@ async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
     first, *_ = [await room.add_keeper() for _ in range(3)]
     await room.begin()
     await first.stop()
+    room.keepers.remove(first)
+    await room.add_keeper()
     async with room.visit("ann") as ann:
         await ann.node.propose("milk")
-        with pytest.raises(RaftError, match="a copy remains"):
-            await ann.transport.stop_keeping(ann.node.admin, timeout=0.2)
-        assert ann.node.status().voters == (id_of("ann"),)
+        await ann.keep()
+    room.keepers.insert(0, first)
     await first.start()
     assert (await room.transport().inspect())[0].keeper_id is not None
     async with room.visit("ann") as ann:
-        await eventually(
-            lambda: all(one.connected and not one.keeper_id for one in ann.transport.keepers)
-        )
-        for keeper in room.keepers:
-            with closing(sqlite3.connect(keeper.folder / FILE_NAME)) as database:
-                assert database.execute("SELECT * FROM keeper_entries").fetchall() == []
+        await eventually(lambda: (one := ann.transport.keepers[0]).connected and not one.keeper_id)
+        with closing(sqlite3.connect(first.folder / FILE_NAME)) as database:
+            assert database.execute("SELECT * FROM keeper_entries").fetchall() == []
         await ann.keep()
     assert await room.add("bob", "eggs") == ["milk", "eggs"]
-
-
-async def test_a_copy_is_deleted_whose_change_was_lost_in_a_crash(room: Room) -> None:
-    keeper = await room.add_keeper()
-    replies: list[frames.KeeperFrame] = []
-
-    def hold_replies(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
-        if isinstance(frame, frames.Raft):
-            replies.append(frame)
-            return []
-        return [frame]
-
-    async with room.visit("ann", bootstrap=True) as ann:
-        await ann.node.propose("milk")
-        on_disk = deepcopy(room.storages["ann"])  # A leader sends before it has stored.
-        keeper.tamper = hold_replies
-        keeping = asyncio.create_task(ann.keep())
-        await eventually(lambda: replies)
-        keeping.cancel()
-    room.storages["ann"], keeper.tamper = on_disk, lambda frame: [frame]
-    async with room.visit("ann") as ann:
-        assert ann.node.status().learners == ()
-        await eventually(lambda: ann.transport.keepers[0].keeper_id)
-        await ann.transport.stop_keeping(ann.node.admin)
-        assert ann.transport.keepers[0].keeper_id is None
 
 
 async def test_a_full_copy_is_a_problem_until_a_write_fits_again(room: Room) -> None:

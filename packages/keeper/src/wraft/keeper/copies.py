@@ -31,14 +31,14 @@ ROW_BYTES: Final = 128
 COPY_BYTES: Final = 4096
 """The size charged for the row of a copy or marker. Every field of its `KeeperState` is bounded."""
 OWN_RESERVE: Final = 32 << 10
-"""Enough for about a hundred elections, or for the configurations that remove the keeper."""
+"""Enough for about a hundred elections, or for the configurations that replace the keeper."""
 SMALLEST_RESERVE: Final = 1 << 20
 DISK_RESERVE: Final = 64 << 20
 """For the write-ahead log."""
 
 FULL: Final = (
     "The server that keeps the copy is full, so it cannot accept changes. Nothing is lost. Tell"
-    " the owner of the site, or keep the data only on your devices."
+    " the owner of the site."
 )
 
 _PARTS: Final = 64
@@ -394,8 +394,8 @@ class StoredCopy:
         return RejectionError(
             "quota",
             f"The copy on the server has reached its limit of {size}, so new changes stay pending."
-            " Nothing is lost. Delete what you no longer need and reload, or keep the data only"
-            " on your devices, or ask the owner of the site for more space.",
+            " Nothing is lost. Delete what you no longer need and reload, or ask the owner of the"
+            " site for more space.",
         )
 
 

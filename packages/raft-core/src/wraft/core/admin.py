@@ -210,9 +210,8 @@ class Admin:
         """Make these keepers the only voters, and return the index of the new configuration.
 
         Any member can then write even if no other member is running
-        (``docs/explanation/keepers.md``). An empty collection hands voting back to the members,
-        starting with this one. The metadata records that choice, so that pages do not enable
-        keepers again.
+        (``docs/explanation/keepers.md``). The votes never return to the members, but a later call
+        can move them to other keepers.
 
         :param keepers: their ids, from a transport that connects to them. Use one, or three to
             tolerate the loss of one
@@ -221,8 +220,9 @@ class Admin:
         :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
         """
         check_names("keepers", keepers)
-        successors = () if keepers else (self._started().raft.node_id,)
-        change = MembersChange(successors, keepers=tuple(sorted(set(keepers))), by=requester(by))
+        if not keepers:
+            raise InvalidConfig("keepers is empty, but must name at least one keeper")
+        change = MembersChange(keepers=tuple(sorted(set(keepers))), by=requester(by))
         return await self._change(change, timeout)
 
     async def transfer_leadership(

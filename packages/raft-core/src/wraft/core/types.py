@@ -22,9 +22,6 @@ Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
 CLOSED: Final = "link"
 """The name of the metadata that closes a cluster: no command follows it (``Status.closed``)."""
 
-KEEPING_OFF: Final = "link/keeping-off"
-"""The name of the metadata that exists if the latest ``Admin.set_keepers`` named no keepers."""
-
 MAX_REQUESTER: Final = 256
 Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
 """Who requested a change, as text for the audit log."""

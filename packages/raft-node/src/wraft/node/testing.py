@@ -32,7 +32,7 @@ from wraft.node.member.network import Network, keeper_part, parts_of
 from wraft.node.service.client_server import Admit, Serve, ServingTransport
 from wraft.node.service.rights import ALL_RIGHTS, Rights
 from wraft.node.service.tokens import Tokens
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import Kind, new_key
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.frames import PATH as KEEPER_PATH
 
@@ -96,7 +96,7 @@ class LocalCluster(Generic[Command, Result]):
             raise InvalidConfig(f"size is {size}, but must be odd: use `add` for one more member")
         if transport not in {"webrtc", "tcp"}:
             raise InvalidConfig(f"transport is {transport!r}, but must be 'webrtc' or 'tcp'")
-        self.cluster_key = new_key(Durability.DISK)
+        self.cluster_key = new_key(kind=Kind.KEPT if keepers else Kind.DEVICES)
         """The cluster key, with which other members can join."""
         self.timeout = timeout
         self._state = state

@@ -20,7 +20,7 @@ from wraft.core.consensus.log import Snapshot, encode_snapshot, prepare_snapshot
 from wraft.core.consensus.membership.changes import apply_change, why_impossible
 from wraft.core.errors import Diverged
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
-from wraft.core.types import KEEPING_OFF, NOOP, RANDOM_BITS, Entry, Index, Role, Term
+from wraft.core.types import NOOP, RANDOM_BITS, Entry, Index, Role, Term
 from wraft.core.wire.messages import (
     Acknowledged,
     AppendEntries,
@@ -38,8 +38,8 @@ from wraft.core.wire.records import Incarnation
 
 ONE = Configuration.of(["@0"], "ab")
 THREE = Configuration.of(["@0", "@1", "@2"], "ab")
-TURNING_OFF = Configuration.of("a", "b", outgoing=["@0"])
-TURNING_ON = Configuration.of(["@0"], outgoing="abc", demoted="abc")
+REPLACEMENT = Configuration.of(["@1"], "ab", outgoing=["@0"])
+HANDOVER = Configuration.of(["@0"], outgoing="abc", demoted="abc")
 
 
 class StoredKeeper:
@@ -168,8 +168,8 @@ def test_a_keeper_confirms_a_read() -> None:
 
 def test_a_voter_keeps_its_entries_if_the_log_of_a_keeper_is_not_ahead() -> None:
     """It may have acknowledged them. The request is from before it had them."""
-    member = Member([3], configuration=TURNING_ON)
-    keeper = StoredKeeper(entries([2, 2], 2), TURNING_ON)
+    member = Member([3], configuration=HANDOVER)
+    keeper = StoredKeeper(entries([2, 2], 2), HANDOVER)
     connect(member, keeper)
     member.receive("@0", keeper.ask(FetchLog(1, 1000)))
     assert terms(member.raft) == [1, 3]
@@ -320,7 +320,7 @@ def test_a_member_replaces_a_frozen_leader_only_when_the_keeper_misses_it(
 
 def test_a_voter_that_cannot_apply_the_log_campaigns_for_a_member_that_can() -> None:
     """It has an entry that no keeper has, so it would vote for nobody else."""
-    member, keeper = Member([1], configuration=TURNING_OFF), StoredKeeper((), TURNING_OFF)
+    member, keeper = Member([1], configuration=HANDOVER), StoredKeeper((), HANDOVER)
     member.step(ApplyFailed(0), PeersChanged(frozenset({"@0", "b"})))
     outs = [exchange(member, keeper, member.wait()) for _ in range(2)]
     assert [bool(sent(out, RequestVote)) for out in outs] == [False, True]
@@ -328,9 +328,20 @@ def test_a_voter_that_cannot_apply_the_log_campaigns_for_a_member_that_can() -> 
 
 def test_a_keeper_that_is_left_as_a_learner_can_be_removed() -> None:
     left = Configuration.of("a", ["b", "@0"])
-    after = apply_change(left, MembersChange(add=("b",), keepers=()), "")
-    off = ((KEEPING_OFF, b""),)
-    assert after == replace(Configuration.of("a", "b"), tombstones=("@0",), metadata=off)
+    after = apply_change(left, MembersChange(keepers=("@1",)), "")
+    assert after == replace(Configuration.of(["@1"], "ab"), tombstones=("@0",))
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        MembersChange(keepers=()),
+        MembersChange(add=("a",), keepers=()),
+        MembersChange(remove=("@0",)),
+    ],
+)
+def test_no_change_takes_the_votes_from_the_keepers(change: MembersChange) -> None:
+    assert why_impossible(ONE, change)
 
 
 def test_a_keeper_of_the_cluster_before_a_forcing_is_refused() -> None:
@@ -339,7 +350,7 @@ def test_a_keeper_of_the_cluster_before_a_forcing_is_refused() -> None:
 
 
 def test_a_recovering_member_campaigns_only_if_its_own_vote_does_not_count() -> None:
-    for configuration, campaigns in (ONE, True), (TURNING_OFF, False):
+    for configuration, campaigns in (ONE, True), (HANDOVER, False):
         member = Member(configuration=configuration, incarnation=Incarnation(1, recovering=True))
         member.step()
         assert bool(sent(fetch(member, StoredKeeper((), configuration)), RequestVote)) == campaigns
@@ -349,10 +360,10 @@ def test_a_recovering_member_campaigns_only_if_its_own_vote_does_not_count() -> 
 
 
 def test_an_outgoing_keeper_may_lack_what_the_new_voters_have_committed() -> None:
-    member = Member([1], configuration=TURNING_OFF)
+    member = Member([1], configuration=REPLACEMENT)
     member.follow(commit=2)
     member.wait()
-    keeper = StoredKeeper((), TURNING_OFF)
+    keeper = StoredKeeper((), REPLACEMENT)
     assert not exchange(member, keeper, connect(member, keeper)).incompatible
 
 
@@ -406,14 +417,6 @@ def test_a_keeper_cannot_make_two_members_lead_in_one_term() -> None:
             won.append(elect(member, StoredKeeper(term=member.raft.term)).raft.term)
     assert len(set(won)) == len(won)
     assert len({term % 2**RANDOM_BITS for term in won}) == 3
-
-
-@pytest.mark.parametrize("term,is_random", [(3, False), (OURS, True)])
-def test_without_keepers_terms_are_random_only_if_they_were_before(
-    term: Term, is_random: bool
-) -> None:
-    [request] = sent(Member(term=term).wait(), RequestVote)
-    assert (request.term != term + 1) == is_random
 
 
 @pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])

@@ -12,10 +12,10 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from tests.unit.core.consensus.extensions.test_fetching import (
+    HANDOVER,
     ONE,
+    REPLACEMENT,
     THREE,
-    TURNING_OFF,
-    TURNING_ON,
     StoredKeeper,
     history,
 )
@@ -72,7 +72,7 @@ def check_storage(storage: MemoryKeeperStorage) -> None:
 
 def talk(seed: int, seen: Counter[type]) -> None:
     rng = Random(seed)
-    configuration = rng.choice([ONE, ONE, THREE, TURNING_ON, TURNING_OFF])
+    configuration = rng.choice([ONE, ONE, THREE, HANDOVER, REPLACEMENT])
     member = Member(rng.choice([(), (1, 1), (3,)]), configuration=configuration, config=CONFIG)
     stored = StoredKeeper(history((2, 3), (4, 3)), configuration, commit=3)
     if rng.random() < 0.5:

@@ -7,9 +7,9 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.consensus.extensions.test_fetching import (
+    HANDOVER,
     ONE,
     THREE,
-    TURNING_ON,
     StoredKeeper,
     connect,
     elect,
@@ -110,10 +110,11 @@ def test_an_unnamed_keeper_that_keeps_reconnecting_does_not_restart_a_poll() -> 
 @pytest.mark.parametrize("compacts", [False, True])
 def test_a_member_takes_no_signed_log_in_which_the_keeper_does_not_vote(compacts: bool) -> None:
     member = Member(configuration=DEVICES)
-    log = [configured(2, 1, TURNING_ON), configured(3, 2, DEVICES), *entries([2], 4)]
+    moved = Configuration.of(["@1"], "abc")
+    log = [configured(2, 1, HANDOVER), configured(3, 2, moved), *entries([2], 4)]
     keeper = StoredKeeper(log, DEVICES, commit=4)
     if compacts:
-        keeper.compact(Snapshot(3, 2, 3, DEVICES, b"state"))
+        keeper.compact(Snapshot(3, 2, 3, moved, b"state"))
     before = state_of(member)
     fetch(member, keeper)
     assert state_of(member) == before
@@ -122,7 +123,7 @@ def test_a_member_takes_no_signed_log_in_which_the_keeper_does_not_vote(compacts
 def test_a_former_keeper_cannot_return_by_replaying_the_entry_that_named_it() -> None:
     """The entry was never committed, and the member has a later one in its place."""
     member = Member([2], configuration=DEVICES)
-    keeper = StoredKeeper([configured(2, 1, TURNING_ON)], DEVICES)
+    keeper = StoredKeeper([configured(2, 1, HANDOVER)], DEVICES)
     connect(member, keeper)
     before = state_of(member)
     reply = keeper.ask(FetchLog(0, member.raft.config.max_append_bytes))

@@ -114,11 +114,6 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         return frozenset(filter(is_keeper, self.all_voters))
 
     @cached_property
-    def is_kept(self) -> bool:
-        """Whether the voters are keepers. While joint, these are the new voters."""
-        return any(map(is_keeper, self.voters))
-
-    @cached_property
     def replicas(self) -> frozenset[NodeId]:
         """The members that have a state: all but keepers."""
         return frozenset(member for member in self.members if not is_keeper(member))
@@ -126,7 +121,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     @cached_property
     def electable(self) -> frozenset[NodeId]:
         """The members that may lead: the voters, or every replica if the voters are keepers."""
-        return self.replicas if self.is_kept else frozenset(self.voters)
+        return self.replicas if self.keepers else frozenset(self.voters)
 
     @cached_property
     def metadata_by_name(self) -> Mapping[str, bytes]:
@@ -180,7 +175,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     def leave_joint(self) -> "Configuration":
         """Return the configuration after a joint one, without the old voters."""
         after = self.with_members(self.voters, {*self.learners, *self.demoted})
-        is_alone = len(self.voters) == 1 and not self.is_kept
+        is_alone = len(self.voters) == 1 and not self.keepers
         return replace(after, awaits_voters=self.awaits_voters and is_alone)
 
 

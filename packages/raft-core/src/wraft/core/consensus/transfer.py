@@ -55,7 +55,7 @@ def _reply(
 def should_hand_over(raft: RaftState) -> bool:
     """Whether this leader is no longer a voter, or cannot apply the log."""
     configuration = raft.configuration
-    if configuration.is_kept:
+    if configuration.keepers:
         return not keepers.may_lead(raft)
     return raft.node_id not in configuration.voters or not raft.versions.can_apply
 

@@ -302,8 +302,8 @@ class MembersChange(Struct, frozen=True, array_like=True):
 
     Most fields are as in ``Admin.change_members``. A ``target_size`` of None leaves it unchanged,
     unless the change reduces the number of voters, which then becomes the target. ``keepers``,
-    unless None, become the only voters; if it is empty, the members in ``add`` replace all keepers.
-    ``metadata`` pairs names with new values, or with None to delete them.
+    unless None, become the only voters. ``metadata`` pairs names with new values, or with None to
+    delete them.
     """
 
     add: tuple[NodeId, ...] = ()

@@ -37,7 +37,7 @@ def _add_init_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = (
         "Start the members with `wraft run`, then run this command once against any one of them. "
         "It waits until --target-size members are connected, and fails if any of them already "
-        "knows of a cluster. If the member connects only through --keeper, the keepers become the "
+        "knows of a cluster. With a key from `wraft new --kept`, the keepers become the "
         "voters immediately. Never put this command in a startup script."
     )
     add_request_options(parser, timeout=CHANGE_TIMEOUT)
@@ -93,15 +93,8 @@ def _add_members_arguments(parser: argparse.ArgumentParser) -> None:
     change.add_argument(
         "size", type=whole_number, metavar="N", help="an odd number, or 0 to use --target-size"
     )
-    change = add("keep", "make this member's keepers the only voters")
-    mode = change.add_mutually_exclusive_group()
-    mode.add_argument(
-        "--off",
-        action="store_true",
-        help="make the members voters again and delete the keepers' copies. The members then need "
-        "--join or --introducer to reach each other",
-    )
-    mode.add_argument(
+    change = add("keep", "make this member's keepers the only voters of a kept cluster")
+    change.add_argument(
         "--replace",
         action="store_true",
         help="delete a keeper's copy, losing its writes, if it belongs to another cluster with "
@@ -120,11 +113,8 @@ def members(options: argparse.Namespace) -> ExitCode:
         text = "\n".join(f"{node_id}  {role}" for node_id, role in roles(status).items())
         return write_result(options, text, **{name: getattr(status, name) for name in names})
     if options.change == "keep":
-        voters = call_member(member, Keep(options.timeout, options.off, options.replace))
-        if options.off:
-            text = "Done. The members vote, and the keepers no longer connect them."
-        else:
-            text = "Done. The keepers vote, and any member can write alone."
+        voters = call_member(member, Keep(options.timeout, options.replace))
+        text = "Done. The keepers vote, and any member can write alone."
         return write_result(options, text, voters=voters)
     index = call_member(member, _request(options))
     text = f"Done. The new membership was committed in entry {index}."

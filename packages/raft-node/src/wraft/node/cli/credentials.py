@@ -26,10 +26,15 @@ from wraft.node.errors import ExitCode
 from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.rights import Rights
 from wraft.transport.common.client_token import ClientToken
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import Kind, new_key
 
 
 def _add_new_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--kept",
+        action="store_true",
+        help="for a cluster in which keepers vote and store the log. This cannot be changed later",
+    )
     _add_out_option(parser, "--key-file")
     add_json_option(parser)
 
@@ -37,7 +42,7 @@ def _add_new_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("new", _add_new_arguments)
 def new(options: argparse.Namespace) -> ExitCode:
     """Create a cluster key and print it. It is stored nowhere else."""
-    key = new_key(Durability.DISK)
+    key = new_key(kind=Kind.KEPT if options.kept else Kind.DEVICES)
     if options.out is None:
         return write_result(options, key, cluster_key=key)
     with _secret_file(options.out) as file:

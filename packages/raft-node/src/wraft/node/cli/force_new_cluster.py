@@ -48,7 +48,7 @@ AWAITS_VOTERS: Final = (
     "Writes wait until two more members vote, or until you run `wraft members target 1`."
 )
 REPLACE_COPIES_FIRST: Final = (
-    "If you use keepers, run `wraft members keep --replace` before you start the others."
+    "With a kept key, run `wraft members keep --replace` before you start the others."
 )
 _SHOWN_COMMANDS: Final = 20
 _SHOWN_CHARACTERS: Final = 200

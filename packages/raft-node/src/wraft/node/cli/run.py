@@ -76,8 +76,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     _add_webrtc(parser)
     parser.add_argument_group(
         "keepers",
-        "Keepers vote and store the encrypted log, so a member can write while all others are "
-        "offline.",
+        "With a key from `wraft new --kept`, keepers vote and store the encrypted log, so a member "
+        "can write while all others are offline.",
     ).add_argument(
         "--keeper",
         action="append",

@@ -189,13 +189,14 @@ def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Findi
 
 def check_keepers(keepers: Sequence[KeeperInfo], status: Status | None) -> Iterator[Finding]:
     """Check each keeper. `status` is None if the member is not running."""
+    voters = status.voters if status else ()
     for keeper in keepers:
         advice = ""
         if not keeper.connected:
             advice = "Check its address, and that `wraft introducer --keep DIR` runs there."
         elif keeper.error:
             advice = "Check that keeper's log and limits."
-        elif status is not None and status.keepers and keeper.keeper_id not in status.keepers:
+        elif voters and not keeper.only_relays and keeper.keeper_id not in voters:
             advice = "It has no vote. `wraft members keep` gives it one, if there is a leader."
         yield Finding("keeper", f"{describe_keeper(keeper)} {keeper.error or ''}".strip(), advice)
     for peer, error in status.incompatible.items() if status else ():
@@ -213,9 +214,7 @@ def _advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
     if status.leader is not None or 2 * len(lost) < len(status.keepers):
         return "Start the missing keeper. If it has lost its copy, run `wraft members keep`."
     return (
-        "Start the missing keepers. If another member has turned the keepers off, run that member "
-        "and this one at the same time. If it has changed the cluster key, give this member both "
-        "keys, without --keeper. If the copies are permanently lost and no other member has "
+        "Start the missing keepers. If the copies are permanently lost and no other member has "
         "continued (and only then), stop this member and run `wraft force-new-cluster`. Then start "
         "it, and run `wraft members keep`."
     )

@@ -26,9 +26,11 @@ from wraft.node.member.network import (
     IntroducerTransport,
     TransportWithStats,
     for_operator,
+    keeper_part,
     parts_of,
 )
 from wraft.transport.common import PeerState
+from wraft.transport.common.cluster_key import Kind
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.webrtc import IntroducerState
 
@@ -42,13 +44,18 @@ _POLL_INTERVAL: Final = 0.02
 
 
 async def bootstrap_cluster(
-    node: Node[Any, Any], transport: Transport, *, alone: bool, by: str, seconds: float
+    node: Node[Any, Any], transport: Transport, kind: Kind, *, alone: bool, by: str, seconds: float
 ) -> str:
     """See `Member.init`."""
     clock = asyncio.get_running_loop().time
     end = clock() + seconds
-    preferred = parts_of(transport)[0]  # Keepers come first only if there is no other transport.
-    alone |= isinstance(preferred, KeeperTransport)
+    keepers = keeper_part(transport) if kind is Kind.KEPT else None
+    if kind is Kind.KEPT and keepers is None:
+        raise OperationRefused(
+            "no cluster was created: this key is for a kept cluster. Run the member with --keeper "
+            "URL, or use a key from `wraft new` without --kept"
+        )
+    alone |= keepers is not None
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
     node.admin.bootstrap(await_voters=not alone, by=by)
     status = node.status()
@@ -66,9 +73,9 @@ async def bootstrap_cluster(
             )
         await asyncio.sleep(_POLL_INTERVAL)
         status = node.status()
-    if isinstance(preferred, KeeperTransport):
+    if keepers is not None:
         try:
-            await preferred.keep(node.admin, by=by)
+            await keepers.keep(node.admin, by=by)
         except RaftError as error:
             raise OutcomeUnknown(
                 f"the cluster {status.cluster} was created, but its keepers do not vote yet: "

@@ -47,7 +47,7 @@ from wraft.node.service.tokens import Tokens
 from wraft.node.stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
-from wraft.transport.common.cluster_key import cluster_name, parse_keys
+from wraft.transport.common.cluster_key import cluster_name, kind_of, parse_keys
 
 if TYPE_CHECKING:
     from wraft.core.determinism import StateChecks
@@ -89,8 +89,8 @@ class Member(Generic[Command, Result]):
         several for redundancy. With `listen` or `join`, WebRTC is the fallback for members that TCP
         cannot reach
     :param keeper: the address of a keeper, such as "wss://example.org/keeper/v1", or several.
-        Keepers also relay between members that have no other connection. Requires
-        `wraft-node[keeper]`
+        Keepers vote if the key is `Kind.KEPT`, and relay between members that have no other
+        connection. Requires `wraft-node[keeper]`
     :param transport: an unstarted transport to use instead of all the network options above
     :param data_directory: where the member stores its data. It is locked while the member runs.
         Without this or `storage`, the member persists nothing and cannot be restarted. Its
@@ -258,8 +258,7 @@ class Member(Generic[Command, Result]):
         waits until `Config.target_size` members are connected. Commands are held back until the
         others vote, so that none is acknowledged while only this member has it.
 
-        If the member connects only through keepers, it does not wait for other members, and the
-        keepers become the voters. Keepers do not relay between members before that.
+        With a kept key, it does not wait for other members, and the keepers become the voters.
 
         :param alone: do not wait for the other members. If they are unreachable and already have a
             cluster, this creates a second one
@@ -273,7 +272,7 @@ class Member(Generic[Command, Result]):
         check_flag("alone", alone)
         check_number("timeout", timeout)
         return await bootstrap_cluster(
-            self.node, self.transport, alone=alone, by=by, seconds=timeout
+            self.node, self.transport, kind_of(self._keys[0]), alone=alone, by=by, seconds=timeout
         )
 
     @property
@@ -286,7 +285,7 @@ class Member(Generic[Command, Result]):
 
     @property
     def keeper_transport(self) -> KeeperTransport | None:
-        """The transport that connects to keepers, or None. Use it to enable or disable keepers."""
+        """The transport that connects to keepers, or None. Use it to replace a keeper."""
         return keeper_part(self.transport)
 
     def peer_stats(self) -> dict[NodeId, PeerStats]:

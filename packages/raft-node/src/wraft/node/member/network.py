@@ -80,18 +80,12 @@ class Network(msgspec.Struct, frozen=True):
             raise InvalidConfig("advertise and certificates require listen or join")
         if self.introducer_token_file and not (self.introducers or self.keeper):
             raise InvalidConfig("introducer_token_file requires an introducer or a keeper")
-        if self.keeper and len(keys) > 1:
-            raise InvalidConfig(
-                "a keeper's copy is encrypted with one cluster key, so a keeper cannot be used "
-                "with two keys. Start with only the old key and run `wraft members keep --off`. "
-                "Then change the key without --keeper, and run `wraft members keep` afterwards"
-            )
-        # Each key has its own room at an introducer.
+        # Each key has its own room at an introducer or a keeper.
         others: list[PartTransport] = [
             self._webrtc(key, on_event) for key in reversed(keys) if self.introducers
         ]
         if self.keeper:
-            others.append(self.make_keeper_transport(keys[0], on_event))
+            others.extend(self.make_keeper_transport(key, on_event) for key in reversed(keys))
         if self.uses_tcp:
             tcp = self._tcp(keys, addresses, on_event)
             return CombinedTransport(tcp, *others) if others else tcp
@@ -190,6 +184,8 @@ def describe_keeper(keeper: KeeperInfo) -> str:
     """Describe a keeper's status, excluding its error."""
     if not keeper.connected:
         return f"{keeper.url} is not connected."
+    if keeper.only_relays:
+        return f"{keeper.url} only relays, because the key is not from `wraft new --kept`."
     if keeper.keeper_id is None:
         return f"{keeper.url} has no copy of this cluster."
     expiry = f" The copy is deleted after {keeper.days} days without use." if keeper.days else ""

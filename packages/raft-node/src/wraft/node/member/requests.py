@@ -242,12 +242,11 @@ class ChangeMembers(Request[int], frozen=True):
 
 
 class Keep(Request[tuple[NodeId, ...]], frozen=True):
-    """Calls `KeeperTransport.keep`, or `stop_keeping` with `off`. Returns the ids of the voters."""
+    """Calls `KeeperTransport.keep`. Returns the ids of the voters."""
 
     for_admins = True
 
     timeout: Seconds
-    off: bool = False
     replace: bool = False
 
     async def run(self, member: AnyMember, caller: Caller) -> tuple[NodeId, ...]:
@@ -255,27 +254,18 @@ class Keep(Request[tuple[NodeId, ...]], frozen=True):
         if transport is None:
             raise NodeError("this member has no keeper configured: run it with --keeper URL")
         voting, known = len(node.status().keepers), len(transport.keepers)
-        if known < voting and not (self.off or self.replace):
+        if known < voting and not self.replace:
             raise OperationRefused(
                 f"{voting} keepers vote, but this member knows {known}: give it the address of "
                 "each one with --keeper. To continue with fewer keepers, pass --replace"
             )
         try:
             async with asyncio.timeout(self.timeout):
-                if self.off:
-                    await transport.stop_keeping(node.admin, by=caller.by, timeout=self.timeout / 2)
-                else:
-                    await transport.keep(
-                        node.admin, replace=self.replace, by=caller.by, timeout=self.timeout / 2
-                    )
+                await transport.keep(
+                    node.admin, replace=self.replace, by=caller.by, timeout=self.timeout / 2
+                )
         except OtherCopy as error:
             raise OperationRefused(f"{error} Pass --replace to do so.") from error
-        except RaftError as error:
-            if self.off and voting and not node.status().keepers:
-                raise OutcomeUnknown(
-                    f"the change may be partly done. Its last step failed: {error}"
-                ) from error
-            raise
         except TimeoutError:
             deleted = ", and another copy may have been deleted" if self.replace else ""
             raise OutcomeUnknown(

@@ -177,7 +177,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     kept: float = 0.0
     """The cluster starts with one keeper or three as its voters."""
     set_keepers_every: float = 0.0
-    """A member is asked to move the votes to keepers, to other keepers, or back to itself."""
+    """A member is asked to move the votes to keepers, or to other keepers."""
     keeper_fault_every: float = 0.0
     """A keeper crashes, writes slowly, or loses its disk while the others are a quorum."""
     duel_every: float = 0.0
@@ -648,11 +648,10 @@ _BY_NAME: Final = (
         write_every=0.12,
         read_every=0.4,
     ),
-    # The votes move constantly between members and keepers.
+    # The votes move from members to keepers, and then constantly to other keepers.
     Profile(
         name="keeper-changes",
         spare_members=1,
-        kept=0.4,
         set_keepers_every=0.15,
         keeper_fault_every=1.5,
         duel_every=1.5,

@@ -241,7 +241,7 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     return (
         len(started) == len(rafts)
         and not configuration.is_joint
-        and (configuration.is_kept or len(configuration.voters) >= (target - 1) // 2 * 2 + 1)
+        and (configuration.keepers or len(configuration.voters) >= (target - 1) // 2 * 2 + 1)
         and configuration.replicas - irreplaceable == expected
         and all(
             cluster.keepers[name].durable.last_index == last

@@ -217,12 +217,18 @@ def parse_keys(text: str) -> tuple[str, ...]:
 
     During a key rotation it has two: the old key, followed by the new one.
 
-    :raises InvalidInvitationError: a line has no key, or there are more than two keys.
+    :raises InvalidInvitationError: a line has no key, there are more than two keys, or one of two
+        is `Kind.KEPT`: a kind never changes, and a keeper's copy is encrypted with a single key.
     """
     lines = [line for line in text.splitlines() if line.strip()] or [""]
     keys = tuple(dict.fromkeys(map(parse_invitation, lines)))
     if len(keys) > 2:
         raise InvalidInvitationError(
             f"This contains {len(keys)} cluster keys: use one, or the old one and the new one."
+        )
+    if len(keys) == 2 and Kind.KEPT in map(kind_of, keys):
+        raise InvalidInvitationError(
+            "This contains two cluster keys, but only devices-only keys can be rotated. To move"
+            " from or to a kept key, back up the cluster and restore it with only the new key."
         )
     return keys

@@ -125,6 +125,8 @@ class KeeperInfo(Struct, frozen=True):
     """A message about the latest rejection or forgery, or None once that has cleared."""
     is_closed: bool = False
     """The keeper reports that the invite link was replaced, so it will store no copy."""
+    only_relays: bool = False
+    """The cluster key is devices-only, so any claim of a copy or a replaced link is ignored."""
 
 
 class KeeperChanged(Struct, frozen=True, tag=True):
@@ -166,11 +168,11 @@ class Owner:
 
 
 class KeeperConnection:
-    """Connects to the keeper at `url` from `start` to `close`."""
+    """Connects to the keeper at `info.url` from `start` to `close`."""
 
     def __init__(
         self,
-        url: str,
+        info: KeeperInfo,
         owner: Owner,
         *,
         platform: Platform,
@@ -178,14 +180,14 @@ class KeeperConnection:
         token: Token,
         settings: ConnectionSettings,
     ) -> None:
-        self.info = KeeperInfo(url)
+        self.info = info
         self.peers: dict[str, int] = {}
         """The members that the keeper can relay to, and the numbers of their connections."""
         self.buffered = 0
         """Bytes in the queue."""
         self.failure = ""
         """Why the latest attempt has not reached the keeper."""
-        self.name = f"The keeper at {urlsplit(url).netloc}"
+        self.name = f"The keeper at {urlsplit(info.url).netloc}"
         """The subject of error messages."""
         self._owner = owner
         self._platform = platform
@@ -276,15 +278,9 @@ class KeeperConnection:
 
     async def delete_copy(self, keeper_id: str) -> None:
         await self._ask(
-            partial(self.send, frames.Delete(keeper_id)), partial(self._lacks, keeper_id)
+            partial(self.send, frames.Delete(keeper_id)),
+            lambda: self.info.connected and self.info.keeper_id != keeper_id,
         )
-
-    async def wait_deleted(self, keeper_id: str) -> None:
-        """Wait until the keeper says that it has no copy with this id."""
-        await self._until(partial(self._lacks, keeper_id))
-
-    def _lacks(self, keeper_id: str) -> bool:
-        return self.info.connected and self.info.keeper_id != keeper_id
 
     async def inquire(self) -> tuple[str, Header] | None:
         """Return the id of the copy, and the header that names its cluster. None: there is none."""
@@ -465,6 +461,8 @@ class KeeperConnection:
                 self._report_forgery()
 
     def _on_copy(self, copy: frames.Copy) -> None:
+        if self.info.only_relays:
+            copy = frames.Copy(None, 0, 0, 0)
         if copy.keeper_id not in (None, frames.keeper_id_of(copy.secret)):
             self._report(_FORGED, f"{self.name} claims a copy that is not its own. Stop using it.")
             raise ConnectionError

@@ -26,7 +26,7 @@ from wraft.transport.common import (
     PeerStats,
     new_member_id,
 )
-from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.cluster_key import Kind, key_bytes, kind_of
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import Incarnation
@@ -61,7 +61,8 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     """Connects a member to keepers, and to the other members through them.
 
     Implements wraft.core's `Transport` and `FencingTransport`. Use it alone, or as the last part of
-    a `CombinedTransport`. A keeper counts as a peer while it has a copy of the cluster.
+    a `CombinedTransport`. A keeper counts as a peer while it has a copy of the cluster. With a
+    devices-only key (`Kind.DEVICES`), keepers only relay: they never become peers or get the log.
 
     :param cluster_key: 32 lower-case hexadecimal digits. Keepers never learn it
     :param urls: one or more keeper addresses, such as `wss://example.org/keeper/v1`. All members
@@ -85,10 +86,12 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         settings: ConnectionSettings = _SETTINGS,
     ) -> None:
         super().__init__(cluster_key, on_event, min(settings.max_payload, _MAX_PAYLOAD))
-        self._urls = (urls,) if isinstance(urls, str) else tuple(urls)
-        check_addresses(self._urls)
-        if not self._urls or len(set(self._urls)) < len(self._urls):
+        urls = (urls,) if isinstance(urls, str) else tuple(urls)
+        check_addresses(urls)
+        if not urls or len(set(urls)) < len(urls):
             raise ValueError("urls must have at least one address, and each only once")
+        self._only_relays = kind_of(cluster_key) is Kind.DEVICES
+        self._unconnected = tuple(KeeperInfo(url, only_relays=self._only_relays) for url in urls)
         self._token = token or ""
         self._settings = settings
         self._excluded: frozenset[str] = frozenset()
@@ -97,7 +100,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     def keepers(self) -> tuple[KeeperInfo, ...]:
         """What is known about each keeper, in the order of `urls`."""
         if self._mesh is None:
-            return tuple(map(KeeperInfo, self._urls))
+            return self._unconnected
         return tuple(keeper.info for keeper in self._mesh.keepers)
 
     async def start(
@@ -138,14 +141,14 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     def _make_connections(self, owner: Owner) -> list[KeeperConnection]:
         return [
             KeeperConnection(
-                url,
+                info,
                 owner,
                 platform=self._platform,
                 cluster_key=self._cluster_key,
                 token=self._token,
                 settings=self._settings,
             )
-            for url in self._urls
+            for info in self._unconnected
         ]
 
     async def inspect(self) -> tuple[KeeperInfo, ...]:
@@ -166,9 +169,10 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         safe to retry.
 
         :param timeout: seconds for the keepers to answer
-        :raises OperationRefused: a keeper rejected the request or did not answer; the others have
-            closed the room
+        :raises OperationRefused: the key is devices-only; or a keeper rejected the request or did
+            not answer, and the others have closed the room
         """
+        self._require_kept_key()
 
         async def close(keeper: KeeperConnection) -> None:
             async with _answer_of(keeper, timeout):
@@ -230,7 +234,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         by: str = "",
         timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> None:
-        """Make the keepers the voters instead of the members, creating their copies if necessary.
+        """Hand the votes to the keepers permanently, creating their copies if necessary.
 
         This is safe to retry. Calling it again also replaces a keeper that has lost its copy,
         provided that the others form a majority. The leader must be connected to the same keepers.
@@ -241,12 +245,13 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         :param by: who requests the change; see `Admin`
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own timeout
         :raises OtherCopy: a keeper has such a copy; nothing was changed
-        :raises OperationRefused: a keeper rejected the request or did not answer; the voters are
-            unchanged
+        :raises OperationRefused: the key is devices-only, or a keeper rejected the request or did
+            not answer; the voters are unchanged
         :raises OutcomeUnknown: see `Admin.set_keepers`; also raised for any failure after it has
             started to delete a copy
         :raises NoLeader, Stopped: see `Admin.set_keepers`
         """
+        self._require_kept_key()
         mesh = self._running()
         others = []
         for keeper in mesh.keepers:
@@ -281,50 +286,17 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
                 raise OperationRefused(reason) from error
             raise
 
-    async def stop_keeping(
-        self,
-        admin: Admin,
-        *,
-        by: str = "",
-        timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> None:
-        """Make the members the voters again, and wait until the keepers have deleted their copies.
-
-        The leader deletes leftover copies whenever it reaches them, even if this call is
-        interrupted. The exception is a copy whose `keep` was lost in a crash, which only this call
-        deletes.
-
-        :param admin: the `Admin` of this transport's node, which becomes the first voter
-        :param by: who requests the change; see `Admin`
-        :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own timeout
-        :raises RaftError: the members are voters again, but a keeper did not answer
-        :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`; no copy was deleted
-        """
-        mesh = self._running()
-        await admin.set_keepers((), by=by)
-
-        async def wait_for(keeper: KeeperConnection) -> str:
-            try:
-                async with _answer_of(keeper, timeout):
-                    copy = await keeper.inquire()
-                    if copy is not None and copy[1].cluster and not _is_other(mesh.header, copy[1]):
-                        # If a crash has lost the change that added it, no leader knows this copy.
-                        await admin.change_members(remove=[copy[0]], by=by)
-                        await keeper.wait_deleted(copy[0])
-            except OperationRefused as error:
-                return str(error)
-            return ""
-
-        if reason := next(filter(None, await asyncio.gather(*map(wait_for, mesh.keepers))), ""):
-            raise RaftError(
-                "The members are voters again, but a copy remains until its keeper can be"
-                f" reached. {reason}"
-            )
-
     def _running(self) -> "_Mesh":
         if self._mesh is None or self._mesh.callbacks.stopped:
             raise Stopped("this member is not running")
         return self._mesh
+
+    def _require_kept_key(self) -> None:
+        if self._only_relays:
+            raise OperationRefused(
+                "This cluster's key is devices-only, so keepers store nothing for it. To use"
+                " keepers, back it up and restore it with a key from `wraft new --kept`."
+            )
 
 
 @asynccontextmanager

@@ -71,11 +71,8 @@ class Keepers(Struct):
     """Drawn once per start, so that a keeper cannot force elections until two terms are equal."""
 
     def next_term(self, raft: RaftState) -> Term:
-        """Return the term of this member's next election.
-
-        Terms stay random after the keepers have left, because another history may still exist.
-        """
-        if not raft.configuration.keepers and not raft.term & ROUND_MASK:
+        """Return the term of this member's next election."""
+        if not raft.configuration.keepers:
             return raft.term + 1
         if self.random_part is None:
             self.random_part = raft.rng.getrandbits(RANDOM_BITS)
@@ -147,9 +144,9 @@ def check_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> No
 
     :raises Diverged: the leader has a conflicting history
     """
-    configuration, prev = raft.configuration, message.prev_log_index
-    if not configuration.keepers and not any(map(is_keeper, configuration.tombstones)):
+    if not raft.configuration.keepers:
         return  # Only a keeper can cause a second history.
+    prev = message.prev_log_index
     if replaces_committed(raft, prev, message.prev_log_term):
         raise diverged(sender, prev)
     if prev < raft.commit_index:

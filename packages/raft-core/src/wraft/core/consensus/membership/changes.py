@@ -7,7 +7,6 @@ under another leader.
 """
 
 from collections import Counter
-from collections.abc import Sequence
 
 from msgspec.structs import replace
 
@@ -26,7 +25,7 @@ from wraft.core.consensus.membership.automatic import next_configuration, next_l
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
 from wraft.core.consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core.types import CONFIGURATION, KEEPING_OFF, Entry, NodeId, is_keeper
+from wraft.core.types import CONFIGURATION, Entry, NodeId, is_keeper
 from wraft.core.wire.messages import (
     DONE,
     REFUSED,
@@ -185,7 +184,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if transfer.should_hand_over(raft):
         transfer.hand_over(raft, leadership)
     elif leadership.transfer is None:
-        if configuration.is_kept:
+        if configuration.keepers:
             grown = next_learners(raft, leadership)
         else:
             ready = configuration.replicas.intersection(caught_up(raft, leadership))
@@ -298,7 +297,10 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
     The result is the same if the change is already partly made, so that a new leader can finish it.
     """
     if change.keepers is not None:
-        return replace(_with_keepers(configuration, change.keepers, change.add), change=name)
+        target = configuration.with_members(change.keepers, configuration.replicas)
+        # All other keepers are removed permanently, so that they can delete their copies.
+        tombstones = configuration.tombstones_with(configuration.members - target.members)
+        return replace(target, tombstones=tombstones, chosen=(), change=name)
     voters = {*configuration.voters, *change.add, *change.promote}
     voters.difference_update(change.demote, change.remove)
     learners = {*configuration.learners, *change.learn, *change.demote} - set(change.remove)
@@ -320,24 +322,6 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
     )
 
 
-def _with_keepers(
-    configuration: Configuration, keepers: Sequence[NodeId], successors: Sequence[NodeId]
-) -> Configuration:
-    """Return the configuration in which these keepers vote, or ``successors`` if there are none.
-
-    All other keepers are removed permanently, so that they can delete their copies.
-    """
-    if not keepers and not configuration.is_kept:
-        # Drop any keepers left over from a failed change.
-        target = configuration.with_members(configuration.voters, configuration.replicas)
-    else:
-        target = configuration.with_members(keepers or successors, configuration.replicas)
-        target = replace(target, chosen=())
-    removed = configuration.members - target.members
-    metadata = configuration.metadata_with([(KEEPING_OFF, None if keepers else b"")])
-    return replace(target, tombstones=configuration.tombstones_with(removed), metadata=metadata)
-
-
 def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
     """Return the members whose roles clients have chosen since the target size was last set."""
     named = {*change.add, *change.promote, *change.demote, *change.learn}
@@ -355,15 +339,13 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
     if not named and change.target_size is None and not change.metadata and change.keepers is None:
         return "the change is empty"
-    # A keeper can have a copy from a change that was lost, and so be in no configuration.
-    spare = set(filter(is_keeper, change.remove)) - configuration.all_voters
-    if any(map(is_keeper, named.keys() - spare)) or not all(map(is_keeper, change.keepers or ())):
+    if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
         return "keepers are changed as a set, separately from members: use set_keepers"
-    if configuration.is_kept and change.keepers is None and (change.add or change.promote):
-        return "keepers vote in this cluster: members can vote only if there are no keepers"
+    if configuration.keepers and (change.add or change.promote):
+        return "only keepers vote in this cluster, so a member cannot become a voter"
     if change.target_size is not None and change.target_size < 0:
         return f"the target size must not be negative: {change.target_size}"
-    known = configuration.members | set(configuration.tombstones) | spare
+    known = configuration.members | set(configuration.tombstones)
     for members, reason in (
         ({member for member, times in named.items() if times > 1}, "named more than once"),
         (

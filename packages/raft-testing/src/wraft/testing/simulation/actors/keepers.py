@@ -20,7 +20,7 @@ _STRANDED_WRITES = 30
 
 
 class Keepers(Actor):
-    """Injects keeper faults, and moves the votes to keepers, to other keepers, and back."""
+    """Injects keeper faults, and moves the votes to keepers and then to other keepers."""
 
     def __init__(self, cluster: SimulatedCluster, partitions: Partitions, writers: Writers) -> None:
         super().__init__(cluster)
@@ -47,16 +47,16 @@ class Keepers(Actor):
         cluster, member = self._cluster, self._cluster.members[name]
         if member.driver is None or not member.running:
             return
-        count = rng.choice([0, 1, 3] if member.driver.raft.configuration.is_kept else [1, 3])
+        count = rng.choice([1, 3])
         wanted = count + (rng.random() < 0.3)
         while len(self._intact()) < wanted and len(cluster.keepers) < _MAX_KEEPERS:
             cluster.add_keeper()
         intact = self._intact()
         keepers = tuple(sorted(rng.sample(intact, min(count, len(intact)))))
-        change = MembersChange(add=() if keepers else (name,), keepers=keepers)
         cluster.record("set keepers", name, *keepers)
-        done = partial(self._record_end, "keeping on" if keepers else "keeping off")
-        member.driver.change_members(change, 0, CHANGE_TIMEOUT, done)
+        request = "replace keepers" if member.driver.raft.configuration.keepers else "first keepers"
+        done = partial(self._record_end, request)
+        member.driver.change_members(MembersChange(keepers=keepers), 0, CHANGE_TIMEOUT, done)
 
     def _record_end(self, request: str, reply: object) -> None:
         outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"

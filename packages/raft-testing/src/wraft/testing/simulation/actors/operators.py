@@ -56,7 +56,7 @@ class Operators(Actor):
         remove: set[NodeId] = set()
         if len(present) > cluster.profile.members and rng.random() < 0.3:
             remove = {rng.choice(sorted(configuration.replicas or present))} - voters
-        if configuration.is_kept:
+        if configuration.keepers:
             return MembersChange(remove=tuple(remove))
         demote = set(configuration.voters) - voters - remove
         target = rng.choice([0, 1, 3, 5]) if rng.random() < 0.3 else None
