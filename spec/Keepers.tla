@@ -193,5 +193,4 @@ StateMachineSafety == \A n \in Node : /\ \A t \in 1..MaxTerm : Agree(node[n], le
 
 Kept == <<Keeper>>
 Handover == <<Member, Keeper>>
-Replacement == LET old == CHOOSE k \in Keeper : TRUE IN <<{old}, Keeper \ {old}>>
 =============================================================================

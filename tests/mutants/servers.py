@@ -368,10 +368,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a member changes its key beside a keeper",
-        "test_two_keys_exclude_a_keeper",
-        "node/member/network.py",
-        "self.keeper and len(keys) > 1:",
-        "self.keeper and len(keys) > 2:",
+        "test_a_kept_key_cannot_be_one_of_two",
+        "transport/common/cluster_key.py",
+        "Kind.KEPT in map(kind_of, keys):",
+        "kind_of(keys[0]) != kind_of(keys[1]):",
     ),
     # Watches, locks and queues
     Mutant(

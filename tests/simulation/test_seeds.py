@@ -90,7 +90,7 @@ EXPECTED = {
     ),
     "keeper-changes": Expected(
         ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
-        {"first keepers: done": 30, "replace keepers: done": 65, "keeper deleted its copy": 50},
+        {"first keepers: done": 55, "replace keepers: done": 40, "keeper deleted its copy": 50},
         stuck=2,
     ),
     "keepers": Expected(

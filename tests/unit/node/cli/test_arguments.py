@@ -8,7 +8,7 @@ from wraft.node.cli.subcommand import InvalidArgument, cluster_keys
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"https://example.org/todo/#{KEY}/"
-OTHER = KEY[::-1]
+OTHER = "a" + KEY[1:]
 
 
 def test_a_cluster_key_comes_from_a_file_or_a_variable(
