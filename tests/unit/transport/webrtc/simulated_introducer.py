@@ -45,6 +45,8 @@ class SimulatedIntroducer:
             self._join(socket, frame)
         elif frame["type"] == "leave":
             self.remove(socket, "left")
+        elif frame["type"] == "ping":
+            socket.deliver({"type": "pong"})
         else:
             self.relay(socket.member, frame["to"], frame["body"])
 

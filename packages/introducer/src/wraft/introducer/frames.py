@@ -123,7 +123,13 @@ class Leave(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", t
     """The last frame of a client: leaves the room."""
 
 
-ClientFrame = Join | Signal | Leave
+class Ping(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="ping"):
+    """Requests `PONG`. A page can neither send nor see WebSocket pings."""
+
+
+ClientFrame = Join | Signal | Leave | Ping
+
+PONG = b'{"type":"pong"}'
 
 
 class WelcomeLimits(Struct, frozen=True):

@@ -20,6 +20,7 @@ from wraft.introducer.connection import ClientSocket, Connections, RoomMembers, 
 from wraft.introducer.frames import (
     GOING_AWAY,
     LEFT,
+    PONG,
     PROTOCOL,
     UNANSWERED,
     Closing,
@@ -29,6 +30,7 @@ from wraft.introducer.frames import (
     Left,
     LeftReason,
     NewIceServers,
+    Ping,
     RejectionError,
     RelayedSignal,
     Signal,
@@ -226,6 +228,8 @@ class Introducer:
             room = self._rooms[connection.room]
             check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
             self._on_signal(room, connection.member, frame)
+        elif isinstance(frame, Ping):
+            self._send(connection, PONG)
         else:
             self._end(connection, LEFT, "left")
 

@@ -42,6 +42,14 @@ def test_the_websocket_is_replaced_and_links_continue() -> None:
     check_messages(one, two)
 
 
+def test_a_websocket_that_broke_without_any_event_is_replaced() -> None:
+    network = SimulatedNetwork()
+    one, two = connect(network, ONE, TWO)
+    break_silently(one)
+    one.mesh.drop(TWO)
+    network.clock.wait_for(lambda: one.socket.is_open and all_connected([one, two]), within=20)
+
+
 def test_a_member_that_was_suspended_replaces_its_websocket() -> None:
     network = SimulatedNetwork()
     one, two = connect(network, ONE, TWO)
@@ -57,8 +65,8 @@ def test_a_member_that_was_suspended_replaces_its_websocket() -> None:
 def test_a_member_that_was_only_idle_keeps_its_websocket() -> None:
     network = SimulatedNetwork()
     one = SimulatedMember(network, ONE).start()
-    network.clock.run_until(600)
     socket = one.socket
+    network.clock.run_until(600)
     two = SimulatedMember(network, TWO).start()
     network.clock.wait_for(lambda: all_connected([one, two]), within=5)
     assert one.socket is socket

@@ -204,3 +204,11 @@ def test_a_member_that_finds_nobody_asks_again() -> None:
     room.messages()
     room.run(200)
     assert room.messages() == []
+
+
+def test_a_ping_is_answered_only_by_way_of_the_broker() -> None:
+    room = enter()
+    room.take(room.room.on_frame(0.0, '{"type": "ping"}'))
+    assert (room.published, room.reports()) == ([Publish(KEYS.inbox(ONE), b"")], [])
+    room.receive(KEYS.inbox(ONE), None)
+    assert room.reports() == [{"type": "pong"}]

@@ -8,7 +8,6 @@ from websockets.asyncio.server import Server, ServerConnection, serve
 
 from tests.waiting import eventually
 from wraft.transport.common.dialing import loopback_address
-from wraft.transport.webrtc.native import transport
 from wraft.transport.webrtc.native.transport import NativeSocket
 
 pytestmark = pytest.mark.real_clock
@@ -100,17 +99,6 @@ async def test_binary_frames_are_ignored(server: EchoServer, client: Client) -> 
     await server.connections[0].send(b"bytes")
     await server.connections[0].send("text")
     await client.wait_for("opened", "text")
-    await client.close()
-
-
-async def test_a_server_that_does_not_answer_pings_is_given_up(
-    server: EchoServer, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(transport, "_PING_INTERVAL", 0.05)
-    client = Client(server.url)
-    await client.wait_for("opened")
-    server.connections[0].transport.pause_reading()
-    await client.wait_for("opened", "closed")
     await client.close()
 
 

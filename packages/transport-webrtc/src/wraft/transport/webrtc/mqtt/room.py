@@ -163,14 +163,18 @@ class BrokerRoom:
                 message = f"There is no other member {to} in this room."
                 refusal = {"code": "unknown_peer", "message": message, "fatal": False}
                 return [_report("refused", **refusal)]
+            case {"type": "ping"}:
+                return [Publish(self._keys.inbox(self._member), b"")]
         return []
 
     def on_message(self, now: float, topic: str, data: bytes, *, retained: bool) -> list[Action]:
         """Take a message of a topic in `subscriptions`.
 
-        :param data: the decrypted message, or nothing if a retained one was deleted
+        :param data: the decrypted message, or nothing for a ping or a deleted presence
         :param retained: it was published before this member subscribed
         """
+        if not data and topic == self._keys.inbox(self._member):
+            return [_report("pong")] if self._has_sent_welcome else []
         if not data:
             return self._on_deleted(now, topic)
         message = decode(data)

@@ -56,10 +56,6 @@ class NativeTransport(MeshTransport):
 _CLOSE_TIMEOUT = 1.0
 """Seconds for the last frames and the closing handshake."""
 
-_PING_INTERVAL = 5.0
-"""Seconds between two pings, and for the answer. Without pings a broken connection stays unnoticed
-for minutes, until TCP gives up on the last data."""
-
 # At level DEBUG the library logs every frame, and the content of signals must not get into a log.
 _logger = logging.getLogger("wraft.transport.webrtc.websockets")
 _logger.setLevel(logging.WARNING)
@@ -114,8 +110,7 @@ class NativeSocket:
                 **options,
                 compression=None,
                 close_timeout=_CLOSE_TIMEOUT,
-                ping_interval=_PING_INTERVAL,
-                ping_timeout=_PING_INTERVAL,
+                ping_interval=None,  # `IntroducerClient` sends the pings.
                 logger=_logger,
             ) as websocket:
                 self._websocket = websocket

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from wraft.transport.common import retry_delay
+from wraft.transport.common.peer_protocol import Liveness, Verdict
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRejected,
@@ -33,6 +34,9 @@ from wraft.transport.webrtc.signalling.frames import (
 
 JOIN_TIMEOUT = 10.0
 """Seconds from opening the socket to the welcome."""
+PING_INTERVAL = 3.0
+"""Seconds of silence before a ping. Two unanswered pings end the socket: after a change of address,
+TCP would take minutes to notice."""
 FIRST_DELAY = 0.5
 """Seconds before the first new attempt; doubled for each further one, up to `MAX_DELAY`."""
 MAX_DELAY = 10.0
@@ -94,6 +98,7 @@ class IntroducerClient:
         self._on_disconnected = on_disconnected
         self._schedule = schedule
         self._socket: Socket
+        self._liveness: Liveness
         self._phase = _Phase.CLOSED
         self._failures = 0
         self._first_delay = FIRST_DELAY
@@ -108,8 +113,7 @@ class IntroducerClient:
     def reconnect(self) -> None:
         """Connect again immediately, because the network changed and the socket may be dead.
 
-        Without this a dead socket stays unnoticed for minutes: connected members send nothing on
-        it. After a refusal the client still waits.
+        After a refusal the client still waits.
         """
         was_refused = self.status.state is IntroducerState.REFUSED
         if self._phase is _Phase.CLOSED and (self.deadline is None or was_refused):
@@ -132,12 +136,17 @@ class IntroducerClient:
         self._close()
 
     def tick(self, now: float) -> None:
-        """Begin the next attempt, or give up one that takes too long."""
+        """Begin the next attempt, ping a silent introducer, or give up on the socket."""
         if self.deadline is None or now < self.deadline:
             return
         if self._phase is _Phase.CLOSED:
             self.connect()
-        else:
+            return
+        verdict = self._liveness.end_round(now) if self._phase is _Phase.JOINED else Verdict.DEAD
+        self.deadline = now + PING_INTERVAL
+        if verdict is Verdict.PING:
+            self._send({"type": "ping"})
+        elif verdict is Verdict.DEAD:
             self._retry_later()
 
     # ------------------------------------------------------------------------ reports of the socket
@@ -158,8 +167,11 @@ class IntroducerClient:
             self._on_refusal(frame)
         else:
             if isinstance(frame, Welcome):
-                self._phase, self._joined_at, self.deadline = _Phase.JOINED, self._clock(), None
+                now = self._joined_at = self._clock()
+                self._phase, self.deadline = _Phase.JOINED, now + PING_INTERVAL
+                self._liveness = Liveness(now, interval=PING_INTERVAL, dead_after=2 * PING_INTERVAL)
                 self._set_state(IntroducerState.JOINED)
+            self._liveness.received = True
             self._on_frame(self, frame)
         self._schedule()
 

@@ -64,7 +64,11 @@ class Rejection(msgspec.Struct, frozen=True, tag_field="type", tag="refused"):
     fatal: bool
 
 
-ServerFrame = Welcome | IceServers | Joined | Left | Signal | Rejection
+class Pong(msgspec.Struct, frozen=True, tag_field="type", tag="pong"):
+    """The answer to a ping."""
+
+
+ServerFrame = Welcome | IceServers | Joined | Left | Signal | Rejection | Pong
 
 decode = JsonDecoder(ServerFrame).decode
 """Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
