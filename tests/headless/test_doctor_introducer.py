@@ -23,7 +23,7 @@ from tools.harness.ports import free_ports
 pytestmark = pytest.mark.nightly
 
 HOST = "introducer.localhost"
-STEPS = ["name", "port", "upgrade", "room", "TURN", "data channel"]
+STEPS = ["name", "port", "upgrade", "room", "data channel", "reach"]
 
 
 def examine(url: str) -> tuple[list[str], dict[str, str]]:
@@ -81,7 +81,7 @@ def test_one_of_two_introducers_works(introducer: IntroducerProcess) -> None:
 
 
 def test_an_mqtt_broker(broker: Mosquitto) -> None:
-    steps = ["name", "port", "broker", "TURN", "data channel"]
+    steps = ["name", "port", "broker", "data channel", "reach"]
     assert examine(broker.url) == (steps, {})
 
 

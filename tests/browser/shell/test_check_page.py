@@ -52,7 +52,7 @@ def steps(page: Page, result: str) -> list[str]:
 @pytest.mark.both
 def test_all_steps_work(context: BrowserContext, introduced: Site) -> None:
     page = check(context, introduced, script=COLLECT_SOCKETS)
-    expect(page.get_by_test_id("answer")).to_contain_text("This device can connect to others.")
+    expect(page.get_by_test_id("answer")).to_contain_text("others in the same network only.")
     works = [*FIRST_STEPS, "Meeting server", "Connection to it", "Test connection"]
     assert steps(page, "works") == works
     first, second = (re.findall("room=([0-9a-f]{16})", url) for url in page.evaluate("sockets"))
@@ -86,8 +86,8 @@ def test_one_of_several_meeting_servers_works(
     broker = f"mqtt://user:secret@localhost:{port}/mqtt"
     site.settings(introducer=["/v1", introducer.page_url, broker])
     page = check(context, site)
-    expect(page.get_by_test_id("answer")).to_contain_text("This device can connect to others.")
-    expect(page.get_by_test_id("advice")).to_contain_text("Some meeting servers do not work")
+    expect(page.get_by_test_id("answer")).to_contain_text("others in the same network only.")
+    expect(page.get_by_test_id("advice")).to_contain_text("no lasting connection opens")
     assert steps(page, "fails") == ["Connection to it", "Meeting server"]
     assert "Test connection" in steps(page, "works")
     expect(page.get_by_test_id("report")).to_contain_text(f"mqtt://localhost:{port}/mqtt")
@@ -161,11 +161,12 @@ def test_the_relay_refuses_the_password(
         page = check(context, site)
         assert steps(page, "fails") == ["Relay (TURN)"]
         expect(page.get_by_test_id("report")).to_contain_text("refuses the password")
+        expect(page.get_by_test_id("answer")).to_contain_text("same network only")
 
         introducer.kill()
         introducer.start("--turn-url", url, *turn_secret_options(tmp_path, "secret"))
         page.get_by_role("button", name="Check again").click()
-        expect(page.get_by_test_id("answer")).to_contain_text("can connect")
+        expect(page.get_by_test_id("answer")).to_contain_text("in any network")
         assert "Relay (TURN)" in steps(page, "works")
 
 

@@ -66,6 +66,6 @@ async def test_the_page_says_that_there_is_no_direct_way(tmp_path: Path, browser
         (site / "site.json").write_text(site_json(introducer, (), 3))
         async with open_page(hosts, "office", site, browser_name, "check/") as page:
             await page.wait_for_selector("[data-check]")
-            assert "blocks direct connections" in await page.inner_text("[data-field=answer]")
+            assert "in any network" in await page.inner_text("[data-field=answer]")
             failed = page.locator('[data-result="fails"] strong')
             assert await failed.all_text_contents() == ["Direct way (STUN)"]

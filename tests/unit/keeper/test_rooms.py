@@ -94,22 +94,28 @@ async def test_a_leader_that_leaves_is_forgotten_immediately(tmp_path: Path) -> 
         assert (await bob.reply(FetchReply)).leader_silence is None
 
 
-async def test_only_a_room_with_a_copy_relays_and_only_within_itself(tmp_path: Path) -> None:
+async def test_a_room_without_a_copy_relays_within_itself_and_stores_nothing(
+    tmp_path: Path,
+) -> None:
+    def files() -> list[bytes]:  # Readers change SQLite's shared memory.
+        return [one.read_bytes() for one in tmp_path.iterdir() if not one.name.endswith("-shm")]
+
     async with (
         keeper(tmp_path) as server,
         KeeperClient(server.port) as ann,
         KeeperClient(server.port, member="bob") as bob,
         KeeperClient(server.port, room=1) as stranger,
     ):
+        await stranger.enter()
+        stored = files()
         await bob.ask(bob.hello())
         await ann.ask(ann.hello())
-        await ann.send(Relay("bob", b"too early"))
-        await ann.ask(Create())
-        await stranger.enter()
         await stranger.send(Relay("bob", b"from another room"))
         await stranger.ask(Ping())
         await ann.send(Relay("bob", b"hello"))
         assert await bob.expect(Relay) == Relay("ann", b"hello")
+        await ann.ask(Ping())
+        assert files() == stored != []
 
 
 async def test_heartbeats_and_polls_write_nothing(tmp_path: Path) -> None:

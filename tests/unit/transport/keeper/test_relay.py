@@ -18,26 +18,17 @@ from wraft.transport.tcp import TcpTransport
 pytestmark = pytest.mark.real_clock
 
 
-class OnlyMembers(NativeKeeperTransport):
-    """The suite knows no keepers among the peers."""
-
-    async def start(self, node_id, deliver, peers_changed):  # type: ignore[no-untyped-def]
-        await super().start(
-            node_id,
-            deliver,
-            lambda peers: peers_changed(frozenset(peer for peer in peers if not is_keeper(peer))),
-        )
-
-
 @pytest.mark.slow
 class TestRelay(TransportConformance):
     @pytest.fixture(autouse=True)
     async def _room(self, room: Room) -> None:
-        await room.begin()
+        await room.add_keeper()
         self.room = room
 
     async def open(self, count: int) -> Sequence[Transport]:
-        return [OnlyMembers(self.room.key, self.room.keepers[0].url) for _ in range(count)]
+        return [
+            NativeKeeperTransport(self.room.key, self.room.keepers[0].url) for _ in range(count)
+        ]
 
 
 async def test_two_members_have_one_leader_and_the_other_takes_over(room: Room) -> None:
@@ -100,8 +91,18 @@ async def test_an_excluded_member_loses_its_link_and_gets_it_back(room: Room) ->
         await ann.meet(bob)
         ann.transport.exclude_peers(frozenset({bob.id}))
         await eventually(lambda: ann.id not in bob.peers)
-        assert PeerLost(bob.id, LossReason.UNNEEDED, "there is a direct connection") in room.events
+        assert PeerLost(bob.id, LossReason.UNNEEDED, "the relay is not needed") in room.events
         ann.transport.exclude_peers(frozenset())
+        await ann.meet(bob)
+
+
+async def test_learners_without_a_copy_relay_only_to_the_peers_they_need(room: Room) -> None:
+    await room.add_keeper()
+    async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
+        await ann.meet(bob)
+        ann.transport.choose_peers(frozenset({"voter"}), accept_others=False)
+        await eventually(lambda: not bob.peers)
+        ann.transport.choose_peers(frozenset({"voter"}), accept_others=True)
         await ann.meet(bob)
 
 

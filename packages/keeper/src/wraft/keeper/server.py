@@ -230,7 +230,7 @@ class KeeperServer:
             self._on_request(connection, room, frame)
         elif isinstance(frame, frames.Relay):
             receiver = room.members.get(frame.peer)
-            if receiver is not None and receiver.is_greeted and room.keeper_id is not None:
+            if receiver is not None and receiver.is_greeted:
                 self._statistics.relayed_bytes += len(frame.data)
                 receiver.socket.send(encode_frame(frames.Relay(connection.member, frame.data)))
         else:

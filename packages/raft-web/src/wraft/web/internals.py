@@ -6,9 +6,13 @@ import asyncio
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from wraft.core import is_keeper
+from wraft.transport.common import CombinedTransport
+
 if TYPE_CHECKING:
     from wraft.core import Node
     from wraft.transport.common.cluster_key import Durability
+    from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc.browser.transport import BrowserTransport
 
 
@@ -28,6 +32,7 @@ class Internals:
         node: Node[Any, Any],
         *,
         transport: BrowserTransport,
+        keepers: KeeperTransport | None,
         storage: Any,
         durability: Durability,
         stop: Callable[[], None],
@@ -37,6 +42,7 @@ class Internals:
         self._node = node
         self._stop = stop
         self._transport = transport
+        self._relays = () if keepers is None else (keepers,)
         self._storage = storage
         self._reconnect: asyncio.TimerHandle | None = None
 
@@ -53,10 +59,11 @@ class Internals:
 
     @property
     def links(self) -> dict[str, Link]:
-        """The connections to all other members that are at the introducer, by member id."""
+        """The connections to all other members that are present, by member id."""
         return {
             peer: Link(str(stats.state), stats.round_trip, stats.buffered)
-            for peer, stats in self._transport.stats().items()
+            for peer, stats in CombinedTransport(self._transport, *self._relays).stats().items()
+            if not is_keeper(peer)
         }
 
     async def paths(self) -> Mapping[str, str]:
@@ -64,7 +71,9 @@ class Internals:
 
         Members whose path the browser does not report are omitted. A call takes a few milliseconds.
         """
-        return {peer: str(path) for peer, path in (await self._transport.paths()).items()}
+        paths = {peer: "relayed" for relay in self._relays for peer in relay.stats()}
+        paths |= await self._transport.paths()
+        return {peer: str(path) for peer, path in paths.items() if not is_keeper(peer)}
 
     async def step_down(self) -> str:
         """Transfer leadership from the current leader to another member; return the new leader.
@@ -75,7 +84,7 @@ class Internals:
 
     def drop_link(self, peer: str) -> bool:
         """Drop the connection to `peer`, and return whether there was one. It reconnects."""
-        return self._transport.drop(peer)
+        return self._transport.drop(peer) or any(relay.drop(peer) for relay in self._relays)
 
     def stop(self) -> None:
         """Stop the member cleanly. It remains a voter, and the shell offers to start it again."""
@@ -86,11 +95,15 @@ class Internals:
 
         Keepers stay connected. A second call replaces the duration of the first.
         """
-        exclude = self._transport.exclude_peers
-        exclude(frozenset(self._transport.stats()))
+        self._exclude(frozenset(self.links))
         if self._reconnect is not None:
             self._reconnect.cancel()
-        self._reconnect = asyncio.get_running_loop().call_later(seconds, exclude, frozenset())
+        self._reconnect = asyncio.get_running_loop().call_later(seconds, self._exclude, frozenset())
+
+    def _exclude(self, peers: frozenset[str]) -> None:
+        for relay in self._relays:
+            relay.pause_relay(is_paused=bool(peers))
+        self._transport.exclude_peers(peers)
 
     @property
     def isolated_for(self) -> float:

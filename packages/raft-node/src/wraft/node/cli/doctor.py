@@ -8,9 +8,11 @@ import os
 import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from urllib.parse import urljoin
 
 import msgspec
 
+from wraft.core import InvalidConfig
 from wraft.node.cli import run as run_command
 from wraft.node.cli.run import read_network
 from wraft.node.cli.subcommand import (
@@ -39,6 +41,9 @@ from wraft.node.member.requests import GetStatus, ProbeAddresses
 from wraft.node.service.control_socket import LocalConnector, socket_address
 from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 from wraft.transport.common import AddressReport
+from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common.dialing import loopback_address
+from wraft.transport.keeper import KeeperInfo, is_keeper_address
 from wraft.transport.webrtc.signalling import address_with_token, public_address
 
 
@@ -72,7 +77,8 @@ def doctor(options: argparse.Namespace) -> ExitCode:
 def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
     if data is None and options.introducer is not None and not _given_keys(options):
-        return _examine_introducers(read_network(options))
+        network = read_network(options)
+        return _examine_introducers(network, _site_keepers(network))
     directory = Path(data or ".")
     if index := unfinished_entry(directory):
         return iter([Finding("entry", describe_unfinished(index), skip_advice(index, directory))])
@@ -135,11 +141,12 @@ def _examine_stopped(directory: Path, keys: Sequence[str], network: Network) -> 
         yield Finding("member", f"{own} is not running.", advice)
     yield from _examine_machine(directory, None)
     if keys and (network.introducers or network.keeper):
+        keepers: Sequence[KeeperInfo] = ()
         if network.keeper:
             keepers = asyncio.run(network.make_keeper_transport(keys[0]).inspect())
             yield from check_keepers(keepers, None)
         if network.introducers:
-            yield from _examine_introducers(network)
+            yield from _examine_introducers(network, keepers)
         if not network.uses_tcp:
             return
     if not keys or not (network.uses_tcp or (directory / ADDRESSES).exists()):
@@ -185,20 +192,47 @@ def _examine_addresses(
 # --- introducers ----------------------------------------------------------------------------------
 
 
-def _examine_introducers(network: Network) -> Iterator[Finding]:
-    """Check connectivity through each introducer. If there are several, end with a summary."""
-    if len(network.introducers) == 1:
-        yield from _examine_introducer(network.introducers[0], network)
-        return
+def _site_keepers(network: Network) -> Sequence[KeeperInfo]:
+    """Enter an empty room at the given keepers, or else at those next to the introducers."""
+    beside = {urljoin(url, "keeper/v1") for url in network.introducers if is_keeper_address(url)}
+    site = msgspec.structs.replace(network, keeper=network.keeper or tuple(beside))
+    try:
+        return asyncio.run(site.make_keeper_transport(new_key()).inspect()) if site.keeper else ()
+    except InvalidConfig as error:
+        return [KeeperInfo(site.keeper[0], error=str(error))]
+
+
+def _examine_introducers(network: Network, keepers: Sequence[KeeperInfo]) -> Iterator[Finding]:
+    """Check connectivity through each introducer, and end with a summary."""
+    are_several = len(network.introducers) > 1
     works: list[str] = []
+    passed: set[str] = set()
     for url in network.introducers:
         address = public_address(url)
-        last = None
-        for last in _examine_introducer(url, network):
-            yield msgspec.structs.replace(last, introducer=address)
-        if last is not None and not last.is_problem:
+        for finding in _examine_introducer(url, network):
+            yield msgspec.structs.replace(finding, introducer=address if are_several else "")
+            if not finding.is_problem:
+                passed.add(finding.subject)
+        if not finding.is_problem:
             works.append(address)
-    yield _summary(works)
+    if are_several:
+        yield _summary(works)
+    if works:
+        yield _reach(passed, keepers, is_local=all(map(loopback_address, works)))
+
+
+def _reach(passed: set[str], keepers: Sequence[KeeperInfo], *, is_local: bool) -> Finding:
+    """Say from which networks members can connect, given the steps that have passed."""
+    if "TURN" in passed:
+        return Finding("reach", "Any network: the TURN server relays.")
+    if url := next((keeper.url for keeper in keepers if keeper.connected), None):
+        return Finding("reach", f"Any network, for members that use the keeper {url}: it relays.")
+    if "STUN" in passed:
+        return Finding("reach", "Most networks. Some routers need a keeper or a TURN server.")
+    advice = "Run the server with --keep DIR, or pass --keeper URL if it has a keeper already."
+    advice += "".join(f" ({keeper.url}: {keeper.error})" for keeper in keepers)
+    text = "Same network only: no keeper, STUN server or TURN server works."
+    return Finding("reach", text, "" if is_local else advice)
 
 
 def _summary(works: Sequence[str]) -> Finding:

@@ -109,9 +109,6 @@ def _use_ice_servers(servers: Sequence[IceUrl]) -> Iterator[Finding]:
                 yield Finding(server.step, f"{server.url} sees this machine as {ask_stun(server)}.")
         except StepFailed as failed:
             yield failed.finding
-    if not any(server.is_relay for server in servers):
-        text = "None is configured, so members behind some routers and firewalls cannot connect."
-        yield Finding("TURN", text)
 
 
 # --- name, port and certificate -------------------------------------------------------------------

@@ -176,6 +176,7 @@ class MemberRunner:
         internals = Internals(
             node,
             transport=transport,
+            keepers=keepers,
             storage=storage,
             durability=store.durability,
             stop=self.stop,

@@ -65,33 +65,38 @@ function title(url) {
   report.push("", url);
 }
 
-// Returns the first failure, and how many meeting servers do not work. One working server is
-// enough.
+// Returns the failures, and `reach`: the ways of connecting that work.
 async function check() {
-  const way = {};
-  const failure = await go(FIRST_STEPS, way);
-  if (failure) {
-    for (const [name] of SERVER_STEPS) line(name)("skipped", "Not checked.");
-    return [failure, 0];
-  }
+  const way = { reach: new Set() };
+  const first = await go(FIRST_STEPS, way);
   const failures = [];
-  for (const url of way.urls) {
+  if (first?.stops) for (const [name] of SERVER_STEPS) line(name)("skipped", "Not checked.");
+  for (const url of first?.stops ? [] : way.urls) {
     if (way.urls.length > 1) title(publicAddress(url));
-    failures.push(await go(SERVER_STEPS, { url, token: way.token }));
+    failures.push(await go(SERVER_STEPS, { ...way, url }));
   }
-  const broken = failures.filter(Boolean);
-  return [broken.length < failures.length ? undefined : broken[0], broken.length];
+  return [[...failures, first].filter(Boolean), way.reach];
 }
 
-function conclude([failure, broken]) {
-  field("answer").textContent = failure
-    ? failure.message
-    : "This device can connect to others. If one is still missing, open this page there, too.";
-  const others = broken ? "Some meeting servers do not work, but one that works is enough." : "";
-  field("advice").textContent = failure?.visitor ?? others;
+// Returns the result, the answer and the advice.
+function judge([failure], reach) {
+  if (reach.has("keeper") || (reach.has("local") && reach.size > 1)) {
+    const where = reach.has("keeper") || reach.has("turn") ? "any network" : "most networks";
+    const answer = `This device can connect to others in ${where}. If one is still missing, open this page there, too.`;
+    return ["works", answer, failure ? "Some steps fail, but one way that works is enough." : ""];
+  }
+  if (!reach.has("local")) return ["fails", failure.message, failure.visitor];
+  report.push("", "Same network only. Other networks need a keeper (--keep), or a STUN or TURN server.");
+  const advice = failure ? `${failure.message} ${failure.visitor ?? ""}` : "Put all devices on the same Wi-Fi.";
+  return ["local", "This device can connect to others in the same network only.", advice];
+}
+
+function conclude([result, answer, advice]) {
+  field("answer").textContent = answer;
+  field("advice").textContent = advice;
   field("report").textContent = report.join("\n");
   document.querySelector('[data-part="report"]').hidden = false;
-  document.documentElement.dataset.check = failure ? "fails" : "works";
+  document.documentElement.dataset.check = result;
 }
 
 document.addEventListener("click", async ({ target }) => {
@@ -103,4 +108,4 @@ document.addEventListener("click", async ({ target }) => {
   }
 });
 
-conclude(await check());
+conclude(judge(...(await check())));

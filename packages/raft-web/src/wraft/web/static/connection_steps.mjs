@@ -14,11 +14,6 @@ export class Failed extends Error {
 
 const ANOTHER_NETWORK = "Try another network, such as a phone's hotspot.";
 
-const NO_WEBRTC = [
-  "This browser cannot connect to other devices directly (it has no WebRTC).",
-  "It can still use what is “Always available” on a server. For anything else, use another browser.",
-];
-
 const LOCAL = /:\/\/(([^/:]+\.)?localhost|127\.[\d.]+|\[::1\])(:|\/|$)/;
 
 function within(promise, otherwise) {
@@ -27,9 +22,9 @@ function within(promise, otherwise) {
 }
 
 // Like `introducer_urls` in wraft/web/page/urls.py.
-function introducerUrls({ introducer }) {
+function serverUrls(addresses) {
   const scheme = location.protocol === "https:" ? "wss" : "ws";
-  const urls = [introducer].flat().map((one) => {
+  const urls = [addresses].flat().map((one) => {
     if (one.startsWith("/")) return `${scheme}://${location.host}${one}`;
     return one.replaceAll("{hostname}", location.hostname);
   });
@@ -100,9 +95,9 @@ async function enterBroker(address, room, member, receive) {
 // --- the steps -----------------------------------------------------------------------------------
 
 function checkBrowser() {
-  const [text, visitor] = unmetRequirement() ?? (window.RTCPeerConnection ? [] : NO_WEBRTC);
+  const [text, visitor] = unmetRequirement() ?? [];
   if (text) throw new Failed(text, { visitor, owner: visitor, stops: true });
-  return "It can run this site, and connect to other devices.";
+  return "It can run this site.";
 }
 
 async function reachSite(way) {
@@ -117,7 +112,8 @@ async function reachSite(way) {
     const { ok } = await within(fetch(url, { method: "HEAD", cache: "no-store" }), offline);
     if (!ok) throw offline;
     const site = await (await fetch(url, { cache: "no-cache" })).json();
-    way.urls = introducerUrls(site);
+    way.urls = serverUrls(site.introducer);
+    way.keepers = serverUrls(site.keepers ?? []);
     way.token = await getToken(site.token_url);
   } catch {
     throw offline;
@@ -126,6 +122,10 @@ async function reachSite(way) {
 }
 
 async function reachServer(way) {
+  if (!window.RTCPeerConnection) {
+    const text = "This browser cannot connect to other devices directly (it has no WebRTC).";
+    throw new Failed(text, { visitor: "Use another browser.", owner: "A keeper relays for it.", stops: true });
+  }
   const shown = publicAddress(way.url);
   const address = shown.replace(/^ws/, "http");
   const failed = new Failed("The meeting server, which connects the devices, does not answer.", {
@@ -230,12 +230,10 @@ async function useRoom(way) {
 function askStun(server) {
   const connection = new RTCPeerConnection({ iceServers: [server] });
   const silent = new Failed("This network blocks direct connections to other networks.", {
-    visitor:
-      "Devices in this network can connect. For others, use another network, such as a phone's " +
-      "hotspot.",
+    visitor: ANOTHER_NETWORK,
     owner:
       `${server.urls} does not answer. If it answers elsewhere, the visitor's network blocks UDP. ` +
-      "Then only a TURN server helps that uses TCP, best with TLS on port 443.",
+      "Then it needs a keeper, or a TURN server that uses TCP, best with TLS on port 443.",
   });
   let errors = 0;
   const told = new Promise((resolve, reject) => {
@@ -251,9 +249,10 @@ function askStun(server) {
   return within(told, silent).finally(() => connection.close());
 }
 
-async function useStun({ stun }) {
-  if (!stun.length) return { missing: "This site has no server for it. Devices in one network need none." };
+async function useStun({ stun, reach }) {
+  if (!stun.length) return { missing: "This site has none." };
   await Promise.any(stun.map(askStun)).catch(({ errors }) => Promise.reject(errors[0]));
+  reach.add("stun");
   return "This network lets devices in other networks connect directly.";
 }
 
@@ -323,11 +322,10 @@ async function useRelay(server) {
   }
 }
 
-async function useTurn({ turn }) {
-  if (!turn.length) {
-    return { missing: "This site has none, so some firewalls keep devices apart." };
-  }
+async function useTurn({ turn, reach }) {
+  if (!turn.length) return { missing: "This site has none." };
   await Promise.any(turn.map(useRelay)).catch(({ errors }) => Promise.reject(errors[0]));
+  reach.add("turn");
   return "It connects devices that have no direct way.";
 }
 
@@ -343,13 +341,59 @@ async function connectTwo(way) {
     visitor: "A setting, an extension or a firewall may block WebRTC. Try another browser.",
     owner: "The server works.",
   }));
+  way.reach.add("local");
   return "Two connections from here have met through the meeting server.";
+}
+
+// Encodes a short array of small integers, strings and short buffers in MessagePack.
+function pack(...items) {
+  const encode = (item) => {
+    if (typeof item === "number") return [item];
+    if (typeof item !== "string") return [0xc4, item.byteLength, ...new Uint8Array(item)];
+    const text = new TextEncoder().encode(item);
+    const size = text.length;
+    return [...(size < 32 ? [0xa0 + size] : size < 256 ? [0xd9, size] : [0xda, size >> 8, size]), ...text];
+  };
+  return Uint8Array.of(0x90 + items.length, ...items.flatMap(encode));
+}
+
+// Enters an empty room, because a keeper checks the host name and the token only then. The frames
+// are those of wraft/transport/keeper/frames.py.
+async function enterKeeper(address, { token, sockets }) {
+  const [HELLO, COPY] = [2, 3];
+  const failed = new Failed("The server that relays between networks does not let this device in.", {
+    visitor: ANOTHER_NETWORK,
+    owner: `\`wraft doctor --introducer URL --keeper ${publicAddress(address)}\` says why.`,
+  });
+  const keys = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
+  const url = new URL(address);
+  url.pathname = url.pathname.replace(/\/+$/, "") || "/keeper/v1";
+  const host = `${url.hostname.replace(/[[\]]/g, "")}:${url.port || (url.protocol === "wss:" ? 443 : 80)}`;
+  const socket = Object.assign(new WebSocket(url), { binaryType: "arraybuffer" });
+  sockets.push(socket);
+  const receive = () => within(new Promise((resolve, reject) => {
+    socket.onmessage = ({ data }) => resolve(new Uint8Array(data));
+    socket.onclose = () => reject(failed);
+  }), failed);
+  const signed = pack("wraft keeper hello 1", (await receive()).slice(4, 36), "check", host);
+  const signature = await crypto.subtle.sign("Ed25519", keys.privateKey, signed);
+  socket.send(pack(HELLO, await crypto.subtle.exportKey("raw", keys.publicKey), signature, "check", token, host));
+  if ((await receive())[1] !== COPY) throw failed;
+}
+
+async function useKeeper(way) {
+  if (!way.keepers.length) return { missing: "This site has none." };
+  way.sockets = [];
+  await Promise.any(way.keepers.map((url) => enterKeeper(url, way))).catch(({ errors }) => Promise.reject(errors[0]));
+  way.reach.add("keeper");
+  return "It connects devices in any network.";
 }
 
 // The second one sets `way.urls`, the addresses of all meeting servers.
 export const FIRST_STEPS = [
   ["This browser", checkBrowser],
   ["This site", reachSite],
+  ["Relay (keeper)", useKeeper],
 ];
 
 // Through one meeting server: `way.url` is its address.

@@ -106,7 +106,7 @@ class Peers(Struct, frozen=True, array_like=True, tag=7):
 
 
 class Relay(Struct, frozen=True, array_like=True, tag=8):
-    """Encrypted bytes to the member `peer`, or from it. Only a room with a copy has a relay.
+    """Encrypted bytes to the member `peer`, or from it. The room needs no copy.
 
     The keeper may drop a frame: the members notice that, and connect anew.
     """

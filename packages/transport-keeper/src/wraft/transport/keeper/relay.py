@@ -138,19 +138,22 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         )
         self.excluded: frozenset[str] = frozenset()
         """The peers that another transport has connected."""
+        self.needed: frozenset[str] | None = None
+        """The only peers to connect to, or None for all."""
+        self.is_paused = False
         self._keepers = keepers
         self._derive = derive
         self._channels: dict[bytes, RelayChannel] = {}
         """All channels by local nonce, including those to older incarnations, which `current`
         lacks."""
         self._offers: dict[str, bytes] = {}
-        self._was_excluded: frozenset[str] = frozenset()
+        self._was_unneeded: frozenset[str] = frozenset()
         self._rounds = 0
 
     def update(self) -> None:
         """End the connections that have lost their route, and offer the missing ones."""
         for channel in list(self.current.values()):
-            if _reached_by(channel.keeper).get(channel.peer) != channel.peer_connection:
+            if channel.keeper.peers.get(channel.peer) != channel.peer_connection:
                 channel.protocol.abandon()  # A bye could only reach a later connection.
                 self._on_ended(channel.protocol, LossReason.LEFT, "the keeper cannot reach it")
         self._offer(again=False)
@@ -161,10 +164,12 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         self._rounds += 1
         self._fence.tick(now)
         # Wait one round before closing an unneeded connection: messages may be in flight.
-        unneeded, self._was_excluded = self.excluded & self._was_excluded, self.excluded
+        before = self._was_unneeded
+        self._was_unneeded = frozenset(peer for peer in self.current if not self._needs(peer))
+        unneeded = before & self._was_unneeded
         for peer, channel in list(self.current.items()):
             if peer in unneeded and self._member < peer:
-                channel.protocol.end(LossReason.UNNEEDED, "there is a direct connection")
+                channel.protocol.end(LossReason.UNNEEDED, "the relay is not needed")
             else:
                 channel.protocol.tick(now)
         self._offer(again=True)
@@ -181,7 +186,7 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
                 if channel.peer != peer:
                     raise Forged
                 await channel.on_data(rest)
-        elif peer not in _reached_by(keeper):
+        elif self.is_paused or peer not in keeper.peers:
             return
         elif kind == _OFFER and peer < self._member:
             channel = self.current.get(peer)
@@ -193,13 +198,16 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
             del self._offers[peer]  # A nonce serves one channel.
             self._open(keeper, nonce, peer, rest).protocol.on_opened()
 
+    def _needs(self, peer: str) -> bool:
+        return peer not in self.excluded and (self.needed is None or peer in self.needed)
+
     def _offer(self, *, again: bool) -> None:
-        if self._callbacks.stopped:
+        if self._callbacks.stopped or self.is_paused:
             return
         routes: dict[str, list[KeeperConnection]] = {}
         for keeper in self._keepers:
-            for peer in _reached_by(keeper).keys() - self.current.keys() - self.excluded:
-                if self._member < peer:
+            for peer in keeper.peers.keys() - self.current.keys():
+                if self._member < peer and self._needs(peer):
                     routes.setdefault(peer, []).append(keeper)
         before = self._offers
         self._offers = {peer: before.get(peer) or os.urandom(_NONCE_BYTES) for peer in routes}
@@ -228,7 +236,3 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
             self.drop_older(self.current[protocol.peer])
         else:
             super()._on_connected(protocol)
-
-
-def _reached_by(keeper: KeeperConnection) -> dict[str, int]:
-    return keeper.peers if keeper.info.keeper_id else {}

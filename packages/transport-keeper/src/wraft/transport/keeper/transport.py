@@ -22,6 +22,7 @@ from wraft.core.wire.messages import NO_HEADER, Header, Removal
 from wraft.transport.common import (
     AddressFailed,
     ConnectionSettings,
+    LossReason,
     PeerState,
     PeerStats,
     new_member_id,
@@ -197,7 +198,26 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
                 await keeper.wait_closed()
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
-        """Do nothing, because relayed connections need no sockets of their own."""
+        """Stop relaying between the learners of a large cluster. See `SelectiveTransport`."""
+        if self._mesh is not None:
+            # If keepers vote, any member can become the leader at any time.
+            needs_all = accept_others or any(map(is_keeper, needed or ()))
+            self._mesh.relay.needed = None if needs_all else needed
+            self._mesh.relay.update()
+
+    def pause_relay(self, *, is_paused: bool) -> None:
+        """Simulate a partition from all members, or end it. The keepers stay connected."""
+        if self._mesh is not None:
+            self._mesh.relay.is_paused = is_paused
+            for peer in list(self._mesh.relay.current) if is_paused else ():
+                self.drop(peer)
+
+    def drop(self, peer: str) -> bool:
+        """Simulate a failed connection to a member, which reconnects. False if there is none."""
+        channel = self._mesh.relay.current.get(peer) if self._mesh else None
+        if channel is not None:
+            channel.protocol.end(LossReason.CLOSED, "dropped on request")
+        return channel is not None
 
     def exclude_peers(self, peers: frozenset[str]) -> None:
         """Stop relaying to these members, which another transport reaches."""
