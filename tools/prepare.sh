@@ -5,7 +5,7 @@
 #   tools/prepare.sh npm        npm
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
-#   tools/prepare.sh hosts      iproute2 for tests with several hosts, which only root can run
+#   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
 #   tools/prepare.sh servers    etcd and h2load, with which a benchmark compares; nginx, Caddy, HAProxy and PostgreSQL for tests
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
@@ -168,6 +168,7 @@ hosts() {
     [ "$(uname -s)" = Linux ] && [ "$(id -u)" -eq 0 ] && unshare --net true 2>/dev/null || return 0
     have ip || install_debian iproute2 ||
         say "Tests with several hosts are skipped, because iproute2 is missing"
+    have nft || install_debian nftables || say "Tests with NAT are skipped, because nftables is missing"
 }
 
 servers() {

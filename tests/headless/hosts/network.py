@@ -52,6 +52,8 @@ class Network:
     def __init__(self) -> None:
         self._responses: asyncio.Queue[str] = asyncio.Queue()
         self._hosts: dict[str, tuple[int, str]] = {}
+        self._homes: dict[str, int] = {}
+        """A process behind the NAT of each host that has one."""
         self._blocked: set[Direction] = set()
         self._delay = self._loss = 0.0
         self._programs: list[Program] = []
@@ -78,7 +80,9 @@ class Network:
         return self._hosts[host][1]
 
     def enter(self, host: str) -> tuple[str, ...]:
-        """Return the start of a command that runs on the host."""
+        """Return the start of a command that runs on the host, behind its NAT if it has one."""
+        if host in self._homes:
+            return ("nsenter", f"--net=/proc/{self._homes[host]}/ns/net")
         return ("nsenter", f"--net=/proc/{self.router_pid}/fd/{self._hosts[host][0]}")
 
     async def run(
@@ -109,17 +113,56 @@ class Network:
 
     # ----------------------------------------------------------------------------------- faults
 
+    async def add_nat(self, host: str, *, is_symmetric: bool = False) -> None:
+        """Put the programs that a host starts from now on into a private network. Needs `nft`."""
+        ready = asyncio.Event()
+        wait = ("unshare", "--net", "sh", "-c", "echo; exec cat")
+        home = await self.run(host, *wait, on_line=lambda _: ready.set())
+        await home.wait_for(ready.wait())
+        await self._shell(
+            host,
+            f"ip link add name lan up type veth peer name eth0 netns {home.pid}",
+            "ip address add 192.168.1.1/24 dev lan",
+            "echo 1 > /proc/sys/net/ipv4/ip_forward",
+            "nft add table nat",
+            "nft add chain nat out '{ type nat hook postrouting priority 100; }'",
+            f"nft add rule nat out oif eth0 masquerade {'fully-random' * is_symmetric}",
+        )
+        self._homes[host] = home.pid
+        await self._shell(
+            host,
+            "echo 1 > /proc/sys/net/ipv6/conf/eth0/disable_ipv6",
+            "ip link set lo up",
+            "ip link set eth0 up",
+            "ip address add 192.168.1.2/24 dev eth0",
+            "ip route add default via 192.168.1.1",
+        )
+
+    async def break_connections(self, host: str) -> None:
+        """Silently lose all packets of a host's open sockets, as a new public address does."""
+        await self._shell(
+            host,
+            "ports=$(ss -Htuan | awk '{ sub(/.*:/, \"\", $5); print $5 }' | grep -vx 5353)",
+            "nft add table old",
+            "nft add chain old in '{ type filter hook input priority 0; }'",
+            "nft add chain old out '{ type filter hook output priority 0; }'",
+            "for port in $ports; do",
+            "nft add rule old in iif eth0 th dport $port drop",
+            "nft add rule old out oif eth0 tcp sport $port drop",
+            "done",
+        )
+
+    async def _shell(self, host: str, *lines: str) -> None:
+        program = await self.run(host, "sh", "-ec", "\n".join(lines), on_line=print)
+        assert await program.wait() == 0
+
     async def remove_route(self, source: str, destination: str) -> None:
         """Let every packet from one host to another fail immediately with "No route to host"."""
-        route = ("ip", "route", "add", "unreachable", self.address(destination))
-        program = await self.run(source, *route, on_line=print)
-        assert await program.wait() == 0
+        await self._shell(source, f"ip route add unreachable {self.address(destination)}")
 
     async def block_udp(self, host: str) -> None:
         """Lose all UDP packets of a host, as the firewalls of some offices do."""
-        rule = ("ip", "rule", "add", "pref", "1", "ipproto", "udp", "blackhole")
-        program = await self.run(host, *rule, on_line=print)
-        assert await program.wait() == 0
+        await self._shell(host, "ip rule add pref 1 ipproto udp blackhole")
 
     async def block(self, *directions: Direction) -> None:
         """Lose all packets in these directions."""

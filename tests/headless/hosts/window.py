@@ -76,13 +76,24 @@ async def open_page(
         host, *serve, "--directory", directory, on_line=lambda _: ready.set()
     )
     await server.wait_for(ready.wait())
+    async with blank_page(network, host, directory, browser_name) as page:
+        await page.goto(f"http://127.0.0.1:{PORT}/{path}")
+        yield page
+
+
+@asynccontextmanager
+async def blank_page(
+    network: Network, host: str, directory: Path, browser_name: str, *arguments: str
+) -> AsyncIterator[Page]:
+    """Start a browser with these arguments on a host, and close it at the end of the block."""
+    options = launch_options(browser_name)
+    options["args"] = [*options.get("args", ()), *arguments]
     async with _playwright(network, host, directory) as playwright:
         kind = playwright.firefox if browser_name == "firefox" else playwright.chromium
-        browser = await kind.launch(**launch_options(browser_name))
+        browser = await kind.launch(**options)
         try:
             page = await browser.new_page()
             page.set_default_timeout(TIMEOUT * 1000)
-            await page.goto(f"http://127.0.0.1:{PORT}/{path}")
             yield page
         finally:
             await browser.close()

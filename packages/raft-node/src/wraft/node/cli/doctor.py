@@ -6,7 +6,7 @@ import argparse
 import asyncio
 import os
 import socket
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from urllib.parse import urljoin
 
@@ -192,17 +192,18 @@ def _examine_addresses(
 # --- introducers ----------------------------------------------------------------------------------
 
 
-def _site_keepers(network: Network) -> Sequence[KeeperInfo]:
+def _site_keepers(network: Network) -> Iterator[KeeperInfo]:
     """Enter an empty room at the given keepers, or else at those next to the introducers."""
     beside = {urljoin(url, "keeper/v1") for url in network.introducers if is_keeper_address(url)}
     site = msgspec.structs.replace(network, keeper=network.keeper or tuple(beside))
     try:
-        return asyncio.run(site.make_keeper_transport(new_key()).inspect()) if site.keeper else ()
+        if site.keeper:
+            yield from asyncio.run(site.make_keeper_transport(new_key()).inspect())
     except InvalidConfig as error:
-        return [KeeperInfo(site.keeper[0], error=str(error))]
+        yield KeeperInfo(site.keeper[0], error=str(error))
 
 
-def _examine_introducers(network: Network, keepers: Sequence[KeeperInfo]) -> Iterator[Finding]:
+def _examine_introducers(network: Network, keepers: Iterable[KeeperInfo]) -> Iterator[Finding]:
     """Check connectivity through each introducer, and end with a summary."""
     are_several = len(network.introducers) > 1
     works: list[str] = []
@@ -218,7 +219,7 @@ def _examine_introducers(network: Network, keepers: Sequence[KeeperInfo]) -> Ite
     if are_several:
         yield _summary(works)
     if works:
-        yield _reach(passed, keepers, is_local=all(map(loopback_address, works)))
+        yield _reach(passed, list(keepers), is_local=all(map(loopback_address, works)))
 
 
 def _reach(passed: set[str], keepers: Sequence[KeeperInfo], *, is_local: bool) -> Finding:
