@@ -89,7 +89,7 @@ async def test_isolation_ends_after_the_time_of_the_last_call(window: Window) ->
     window.internals.isolate(1)
     window.internals.isolate(1000)
     await anyio.sleep(10)
-    assert (window.transport.excluded, window.relay.is_paused) == ({"b", "c", "d"}, True)
+    assert (set(window.transport.excluded), window.relay.is_paused) == ({"b", "c", "d"}, True)
     assert round(window.internals.isolated_for) == 990
     window.internals.isolate(1)
     await anyio.sleep(2)
