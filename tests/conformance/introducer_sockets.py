@@ -103,6 +103,12 @@ class SocketConformance(ABC):
         for client in one, two, three:
             client.socket.close()
 
+    async def test_a_ping_is_answered(self) -> None:
+        one = await self.enter(ONE)
+        one.send("ping")
+        assert await one.next("pong") == {"type": "pong"}
+        one.socket.close()
+
     async def test_a_signal_to_nobody_is_refused(self) -> None:
         one = await self.enter(ONE)
         one.send("signal", to=TWO, body={})

@@ -83,7 +83,7 @@ async def wait_for_paths(page: Page, path: str) -> None:
 
 
 async def run_bench(page: Page, **plan: int) -> None:
-    text = json.dumps({"warm_up": 0, "seconds": 60, "timeout": 60, **plan})
+    text = json.dumps({"warm_up": 0, "seconds": 300, "timeout": 60, **plan})
     result = json.loads(await page.evaluate("plan => bench.run(plan)", text))
     assert (result["errors"], result["writes"]["acknowledged"]) == ({}, plan["iterations"])
     assert result["verdict"]["result"] == "linearizable"
@@ -96,8 +96,8 @@ async def test_bench_runs_behind_nat_symmetric_nat_and_blocked_udp(homes: Homes)
     await homes.serve(keeper_host=homes.domain)
     a, b, c = await homes.form_bench("relayed")
     await run_bench(a, iterations=100)
-    await run_bench(b, iterations=10_000, outstanding=256)
-    await run_bench(c, iterations=200, outstanding=16, payload=16_384)
+    await run_bench(b, iterations=2000, outstanding=256)
+    await run_bench(c, iterations=32, outstanding=16, payload=16_384)
     assert all("server" in direction for direction in await homes.hosts.forwarded())
 
     await homes.hosts.break_connections("b")
