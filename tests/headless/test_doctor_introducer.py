@@ -169,7 +169,7 @@ def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
             "--turn-url", url, *turn_secret_options(tmp_path, "secret"), "--stun-url", stun
         )
         works, failed = examine(introducer.url)
-        assert (works, failed) == ([*STEPS[:4], "STUN", *STEPS[4:]], {})
+        assert (works, failed) == ([*STEPS[:4], "STUN", "TURN", *STEPS[4:]], {})
 
 
 @needs_coturn
