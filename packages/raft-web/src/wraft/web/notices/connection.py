@@ -24,7 +24,7 @@ OFFLINE: Final = "You are offline."
 
 UNREACHABLE: Final = (
     "Another device has opened this link, but does not answer. It may be asleep: show this page "
-    "there. Or a network blocks the connection: try another one, such as a phone's hotspot."
+    "there. Or a network blocks the connection: put both devices on the same Wi-Fi."
 )
 """From here, a frozen page and a blocked connection look the same."""
 
