@@ -488,6 +488,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "if restored.incarnation.superseded and restored.torn:",
     ),
     Mutant(
+        "records are appended behind a torn one",
+        "test_a_measured_storage_keeps_a_write_after_a_torn_record",
+        "core/journal/startup.py",
+        "    if restored.torn:",
+        "    if False:",
+    ),
+    Mutant(
         "a clone that lacks a start of the original continues",
         "test_an_older_clone_stops_before_it_votes",
         "transport/common/fencing.py",

@@ -38,6 +38,18 @@ def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
         raise InvalidConfig(f"{name} is {value!r}, but must be an object with {needed}")
 
 
+def check_optional(name: str, value: object, *protocols: type) -> None:
+    """:raises InvalidConfig: ``value`` has a part of a protocol, which would be ignored."""
+    for protocol in protocols:
+        methods = [method for method in vars(protocol) if not method.startswith("_")]
+        has_any = any(callable(getattr(value, method, None)) for method in methods)
+        if has_any and not isinstance(value, protocol):
+            raise InvalidConfig(
+                f"{name} is an incomplete {protocol.__name__}: define {' and '.join(methods)} "
+                "in its class, not through __getattr__"
+            )
+
+
 def check_node_id(value: object, name: str = "node_id") -> None:
     """:raises InvalidConfig: ``value`` is not a non-empty UTF-8 string, or is too long."""
     if isinstance(value, str) and len(value) > MAX_NAME:

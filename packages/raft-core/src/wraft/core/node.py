@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeVar, overload
 import anyio
 
 from wraft.core.admin import Admin
-from wraft.core.checks import check_flag, check_methods, check_node_id, check_type
+from wraft.core.checks import check_flag, check_methods, check_node_id, check_optional, check_type
 from wraft.core.clients import ClientPort, NodeThread
 from wraft.core.config import MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.effects import PeersChanged
@@ -31,11 +31,13 @@ from wraft.core.driver.reads import PendingRead
 from wraft.core.driver.remote_clients import RemoteClient
 from wraft.core.errors import InvalidConfig, RaftError, Stopped, TooLarge
 from wraft.core.interfaces import (
+    BoundedStorage,
     Command,
     FencingTransport,
     QueueStorage,
     Result,
     SelectiveTransport,
+    SizedState,
     State,
     Storage,
     Transport,
@@ -117,6 +119,9 @@ class Node(Generic[Command, Result]):
             raise InvalidConfig(f"node_id is {node_id!r}, but that prefix is reserved for keepers")
         check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
         check_methods("transport", transport, ("start", "send", "stop"))
+        check_optional("state", state, SizedState)
+        check_optional("storage", storage, BoundedStorage)
+        check_optional("transport", transport, FencingTransport, SelectiveTransport)
         check_type("config", config, Config | None, "a Config")
         check_flag("bootstrap", bootstrap)
         if queue is not None:

@@ -13,7 +13,6 @@ from prometheus_client import CONTENT_TYPE_PLAIN_0_0_4, Counter, Histogram, Metr
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
 from wraft.core import Node, NodeId, RaftError, Role, Status, Storage
-from wraft.core.interfaces import BoundedStorage
 from wraft.core.observability.events import Event, MessagesDropped, RoleChanged
 from wraft.core.types import GENERATION_BITS
 from wraft.node.errors import NodeError
@@ -159,9 +158,9 @@ class _MeasuredStorage:
         self._written = written
         self.load = storage.load
         self.close = storage.close
-        if isinstance(storage, BoundedStorage):
-            self.free_space = storage.free_space
-            self.can_store_checkpoint = storage.can_store_checkpoint
+        for optional in ("drop_last", "free_space", "can_store_checkpoint"):
+            if hasattr(storage, optional):
+                setattr(self, optional, getattr(storage, optional))
 
     def append(self, record: bytes, done: _Done, *, sync: bool = False) -> None:
         self._storage.append(record, self._measuring(record, done), sync=sync)

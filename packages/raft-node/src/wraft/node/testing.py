@@ -25,14 +25,14 @@ from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, Stat
 from wraft.core.checks import check_number, check_type
 from wraft.core.determinism import StateChecks
 from wraft.core.errors import NondeterminismError
-from wraft.core.interfaces import Command, Result, SelectiveTransport
+from wraft.core.interfaces import Command, Result
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network, keeper_part, parts_of
-from wraft.node.service.client_server import Admit, Serve, ServingTransport
 from wraft.node.service.rights import ALL_RIGHTS, Rights
 from wraft.node.service.tokens import Tokens
 from wraft.transport.common.cluster_key import Kind, new_key
+from wraft.transport.common.combined import CombinedTransport
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.frames import PATH as KEEPER_PATH
 
@@ -534,47 +534,27 @@ class Partitions:
         return sender not in groups or receiver not in groups or groups[sender] == groups[receiver]
 
 
-class PartitionedTransport:
-    """A transport that drops the messages that `partitions` does not allow."""
+class PartitionedTransport(CombinedTransport):
+    """Drops the messages that `partitions` does not allow. Clients are not affected."""
 
     def __init__(self, inner: Transport, partitions: Partitions) -> None:
-        self.max_payload = inner.max_payload
-        self._inner = inner
+        super().__init__(*parts_of(inner))
         self._partitions = partitions
         self._node_id: NodeId = ""
-        self._deliver: Deliver
-        self._peers_changed: PeersChanged
 
     async def start(self, node_id: NodeId, deliver: Deliver, peers_changed: PeersChanged) -> None:
+        def on_message(sender: NodeId, payload: bytes) -> None:
+            # Checked again here: the partition may have started after the message was sent.
+            if self._partitions.allow(sender, node_id):
+                deliver(sender, payload)
+
+        def on_peers(peers: frozenset[NodeId]) -> None:
+            if not self._partitions.is_killed(node_id):
+                peers_changed(peers)
+
         self._node_id = node_id
-        self._deliver = deliver
-        self._peers_changed = peers_changed
         self._partitions.start(node_id, peers_changed)
-        await self._inner.start(node_id, self._on_message, self._on_peers)
-
-    def choose_peers(self, needed: frozenset[NodeId] | None, *, accept_others: bool) -> None:
-        if isinstance(self._inner, SelectiveTransport):
-            self._inner.choose_peers(needed, accept_others=accept_others)
-
-    def serve_clients(self, serve: Serve, admit: Admit, /) -> None:
-        """Clients are not affected by partitions."""
-        for part in parts_of(self._inner):
-            if isinstance(part, ServingTransport):
-                part.serve_clients(serve, admit)
+        await super().start(node_id, on_message, on_peers)
 
     def send(self, peer: NodeId, payload: bytes) -> bool:
-        if self._partitions.allow(self._node_id, peer):
-            return self._inner.send(peer, payload)
-        return True
-
-    async def stop(self) -> None:
-        await self._inner.stop()
-
-    def _on_message(self, sender: NodeId, payload: bytes) -> None:
-        # Checked again here: the partition may have started after the message was sent.
-        if self._partitions.allow(sender, self._node_id):
-            self._deliver(sender, payload)
-
-    def _on_peers(self, peers: frozenset[NodeId]) -> None:
-        if not self._partitions.is_killed(self._node_id):
-            self._peers_changed(peers)
+        return super().send(peer, payload) if self._partitions.allow(self._node_id, peer) else True

@@ -19,9 +19,14 @@ from wraft.core.checks import requester
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused, UnsupportedVersion
-from wraft.core.interfaces import Storage, TearingStorage
+from wraft.core.interfaces import Storage
 from wraft.core.journal.records import restore
-from wraft.core.journal.startup import append_and_wait, begin_with_snapshot, latest_configuration
+from wraft.core.journal.startup import (
+    append_and_wait,
+    begin_with_snapshot,
+    drop_torn_record,
+    latest_configuration,
+)
 from wraft.core.state_machine.sessions import RECORD_PREFIX, decode_session_commands
 from wraft.core.types import (
     COMMAND,
@@ -203,8 +208,7 @@ async def force_new_cluster(
         restored = restore(await storage.load(), node_id)
         now = time.time() if now is None else now
         record, recovery = _plan(restored, skip, now, await_voters=await_voters, by=requester(by))
-        if restored.torn and isinstance(storage, TearingStorage):
-            storage.drop_last()
+        drop_torn_record(storage, restored)
         await append_and_wait(storage, record)
     finally:
         await storage.close()

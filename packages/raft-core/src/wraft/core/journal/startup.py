@@ -19,7 +19,7 @@ from wraft.core.consensus.configuration import Configuration, decode_configurati
 from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
-from wraft.core.errors import StorageFailed, Superseded
+from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, State, Storage, TearingStorage
 from wraft.core.journal.records import (
     BOOTSTRAP_TERM,
@@ -64,8 +64,7 @@ async def open_journal(
     restored = restore(await storage.load(), node_id)
     if are_other_apps(stored := latest_configuration(restored).app, app):
         raise wrong_app("the stored data", stored, app)
-    if restored.torn and isinstance(storage, TearingStorage):
-        storage.drop_last()
+    drop_torn_record(storage, restored)
     if restored.incarnation.superseded:
         raise Superseded
     if restored.sequence and not restored.bootstraps:
@@ -74,6 +73,14 @@ async def open_journal(
     if bootstrap or restored.bootstraps:
         records.append(bootstrap_record(node_id, cluster, state_version, app, release))
     return await _write_first_records(storage, restored, records)
+
+
+def drop_torn_record(storage: Storage, restored: Restored) -> None:
+    """Remove a torn last record, which would make all later ones unreadable."""
+    if restored.torn:
+        if not isinstance(storage, TearingStorage):
+            raise InvalidConfig(f"the last record is torn: define drop_last in {type(storage)}")
+        storage.drop_last()
 
 
 def latest_configuration(restored: Restored) -> Configuration:
@@ -124,8 +131,7 @@ async def begin_with_snapshot(
         restored = restore(await storage.load(), node_id)
         if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
             return
-        if restored.torn and isinstance(storage, TearingStorage):
-            storage.drop_last()
+        drop_torn_record(storage, restored)
         if not restored.sequence:
             await append_and_wait(storage, first_record(node_id))
         sequence = max(restored.sequence, 1)

@@ -7,7 +7,7 @@ import logging
 import os
 from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
 import msgspec
 
@@ -170,7 +170,7 @@ class Network(msgspec.Struct, frozen=True):
             return ""
 
 
-def parts_of(transport: object) -> tuple[object, ...]:
+def parts_of(transport: object) -> tuple[Any, ...]:
     """Return the transports that this one combines, or itself."""
     return tuple(transport.parts) if isinstance(transport, CombinedTransport) else (transport,)
 

@@ -1,0 +1,71 @@
+"""No optional method of a State, storage or transport is silently ignored or hidden."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec import Struct
+
+from examples.own_storage.file_storage import FileStorage
+from wraft.core import InvalidConfig, Node, Storage, interfaces
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.node.member.network import Network, TransportWithStats, parts_of
+from wraft.node.monitoring import Metrics
+from wraft.node.testing import PartitionedTransport, Partitions
+
+
+def node_with(storage: Storage, state: Struct | None = None) -> Node[Any, Any]:
+    transport = MemoryNetwork().transport()
+    return Node(
+        state or KeyValue(), node_id="a", storage=storage, transport=transport, bootstrap=True
+    )
+
+
+def capabilities(value: object) -> set[type]:
+    protocols = [*vars(interfaces).values(), TransportWithStats]
+    optional = [one for one in protocols if getattr(one, "_is_runtime_protocol", False)]
+    return {one for one in optional if isinstance(value, one)}
+
+
+def test_wrappers_have_the_capabilities_of_what_they_wrap() -> None:
+    storage = MemoryStorage()
+    assert capabilities(Metrics().measure(storage, "a")) == capabilities(storage) != set()
+    transport = Network(listen="127.0.0.1:0").make_transport("0123456789abcdef" * 2)
+    wrapped = PartitionedTransport(transport, Partitions())
+    assert capabilities(wrapped) == capabilities(transport) != set()
+    assert parts_of(wrapped) == parts_of(transport)
+
+
+@pytest.fixture
+async def torn(tmp_path: Path) -> Path:
+    path = tmp_path / "journal"
+    async with node_with(FileStorage(path)) as node:
+        await node.propose(Put("key", "before"))
+    path.write_bytes(path.read_bytes() + b"r\0\1\0\0torn")
+    return path
+
+
+async def test_a_measured_storage_keeps_a_write_after_a_torn_record(torn: Path) -> None:
+    for previous in ("before", "after"):
+        async with node_with(Metrics().measure(FileStorage(torn), "a")) as node:
+            assert await node.propose(Put("key", "after")) == previous
+
+
+async def test_a_torn_record_that_cannot_be_dropped_is_an_error(torn: Path) -> None:
+    storage = type("Incomplete", (FileStorage,), {"drop_last": None})(torn)
+    with pytest.raises(InvalidConfig, match="define drop_last"):
+        async with node_with(storage):
+            pass
+
+
+def test_half_of_a_capability_is_an_error() -> None:
+    with pytest.raises(InvalidConfig, match="define free_space and can_store_checkpoint"):
+        node_with(type("Incomplete", (MemoryStorage,), {"free_space": None})())
+
+    class Incomplete(Struct):
+        def state_size(self) -> int:
+            return 0
+
+    with pytest.raises(InvalidConfig, match="define state_size and grows_with"):
+        node_with(MemoryStorage(), Incomplete())
