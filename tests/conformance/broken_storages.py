@@ -174,6 +174,10 @@ class WritesBufferAtClose(MemoryStorage):
         await super().close()
 
 
+class NeverFlushes(MemoryStorage):
+    """Survives a crash of its process, but not of its machine."""
+
+
 class CannotReplaceTornRecord(MemoryStorage):
     def __init__(self) -> None:
         super().__init__(may_tear=True)

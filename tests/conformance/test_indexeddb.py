@@ -13,6 +13,8 @@ NAME = journal_name("todo", "0123456789abcdef", "00000000000000aa")
 
 
 class TestIndexedDbStorage(StorageConformance):
+    flushes = True
+
     def setup_method(self) -> None:
         self.databases = FakeIndexedDb()
 

@@ -1,25 +1,40 @@
-"""LocalStorage passes the storage suite, with the quota of a browser."""
+"""LocalStorage passes the suite for lossy storages."""
 
+from tests.conformance.outcomes import failure
 from wraft.core.interfaces import Storage
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import QUOTA, LocalStorage, journal_prefix
+from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.testing.conformance import StorageConformance
+from wraft.testing.conformance import LossyStorageConformance, StorageConformance
 
-PREFIX = journal_prefix("todo", "0123456789abcdef", "00000000000000aa")
+NAMES = ("todo", "0123456789abcdef", "00000000000000aa")
+PREFIX = journal_prefix(*NAMES)
 
 
-class TestLocalStorage(StorageConformance):
+class TestLocalStorage(LossyStorageConformance):
     def setup_method(self) -> None:
         self.area = FakeArea()
+        self.databases = FakeIndexedDb()
 
     async def open(self) -> Storage:
-        return LocalStorage(self.area, PREFIX)
+        return LocalStorage(self.area, fake_browser(self.databases), *NAMES)
+
+    async def crash(self, storage: Storage) -> None:
+        """Crash the tab. The browser keeps what is in local storage."""
+        self.databases.lose_power()
 
     async def refuse_writes(self) -> None:
-        self.area.quota = self.area.used + len(PREFIX) + 100
+        self.area.quota = self.area.used + 200
 
     async def accept_writes(self) -> None:
         self.area.quota = QUOTA
+
+    async def save_fast_place(self) -> None:
+        self.saved = dict(self.area.items)
+
+    async def restore_fast_place(self) -> None:
+        self.area.items = dict(self.saved)
 
 
 class TestSharedLocalStorage(TestLocalStorage):
@@ -35,3 +50,20 @@ class TestSharedLocalStorage(TestLocalStorage):
 
     def teardown_method(self) -> None:
         assert self.others.items() <= self.area.items.items()
+
+
+class WithoutIndexedDb(UnsyncedJournal):
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        super().append(record, done)
+
+
+async def test_even_the_basic_suite_rejects_local_storage_alone() -> None:
+    class Suite(StorageConformance):
+        def setup_method(self) -> None:
+            self.area = FakeArea()
+
+        async def open(self) -> Storage:
+            return WithoutIndexedDb(self.area, PREFIX)
+
+    error = await failure(Suite, "a_storage_that_does_not_flush_reports_a_crash")
+    assert "lose acknowledged records unnoticed" in str(error)

@@ -1,7 +1,6 @@
 """The suite for lossy storages accepts one that reports losses, and rejects the others."""
 
 from collections.abc import Callable
-from unittest import SkipTest
 
 import pytest
 
@@ -168,5 +167,5 @@ def test_every_test_of_the_suite_can_fail() -> None:
 async def test_missing_hooks_are_named() -> None:
     suite = LossyStorageConformance()
     for hook in (suite.save_fast_place, suite.restore_fast_place):
-        with pytest.raises(SkipTest, match="override"):
+        with pytest.raises(NotImplementedError, match="override"):
             await hook()

@@ -8,6 +8,7 @@ from wraft.testing.conformance import StorageConformance, TransportConformance
 
 
 class TestMemoryStorage(StorageConformance):
+    flushes = True
     may_tear = False
 
     def setup_method(self) -> None:

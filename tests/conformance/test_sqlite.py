@@ -16,6 +16,8 @@ NO_LIMIT = 0xFFFFFFFE
 
 
 class TestSqlite(StorageConformance):
+    flushes = True
+
     @pytest.fixture(autouse=True)
     def _folder(self, tmp_path: Path) -> None:
         self.path = tmp_path / "first.db"

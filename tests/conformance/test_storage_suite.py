@@ -24,6 +24,7 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
     ),
     "done_can_append_a_record": (broken.LosesAppendsInsideDone, broken.ReordersAppendsInsideDone),
     "acknowledged_records_survive_a_crash": (broken.WritesBufferAtClose,),
+    "a_storage_that_does_not_flush_reports_a_crash": (broken.NeverFlushes,),
     "a_crash_leaves_the_first_records": (broken.WritesBufferAtClose,),
     "a_checkpoint_replaces_all_earlier_records": (broken.KeepsRecordsBeforeCheckpoint,),
     "records_follow_a_checkpoint": (broken.IgnoresRecordsAfterCheckpoint,),
@@ -57,6 +58,7 @@ BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
 def suite_of(storage: type[MemoryStorage], *, seconds: float = 30.0) -> type[StorageConformance]:
     class Suite(StorageConformance):
         timeout = seconds
+        flushes = storage is not broken.NeverFlushes
 
         def setup_method(self) -> None:
             self.storage = storage()

@@ -129,16 +129,18 @@ asyncio.run(main())
 """,
     "wraft-storage-localstorage": """
 import asyncio
-from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.localstorage import LocalStorage
 from wraft.storage.localstorage.fake import FakeArea
 
 async def main():
-    area, prefix = FakeArea(), journal_prefix("todo", "0123456789abcdef", "00000000000000aa")
-    storage = LocalStorage(area, prefix)
+    area, browser = FakeArea(), fake_browser(FakeIndexedDb())
+    names = ("todo", "0123456789abcdef", "00000000000000aa")
+    storage = LocalStorage(area, browser, *names)
     await storage.load()
     storage.append(b"record", print)
     await storage.close()
-    assert (await LocalStorage(area, prefix).load()).records == [b"record"]
+    assert (await LocalStorage(area, browser, *names).load()).records == [b"record"]
 
 asyncio.run(main())
 """,

@@ -13,6 +13,8 @@ from wraft.testing.conformance import StorageConformance
 
 
 class TestFileStorage(StorageConformance):
+    flushes = True
+
     @pytest.fixture(autouse=True)
     def _new_file(self, tmp_path: Path) -> None:
         self.path = tmp_path / "journal"

@@ -131,7 +131,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "local storage drops records before their checkpoint is stored",
         "test_a_crash_at_each_change_of_a_checkpoint",
-        "storage/localstorage/storage.py",
+        "storage/localstorage/_unsynced.py",
         "        key = self._prefix + CHECKPOINT\n",
         "        key = self._prefix + CHECKPOINT\n"
         "        self._records.remove(self._first, self._last)\n",
@@ -139,30 +139,44 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "an old marker of a clean shutdown hides a crash",
         "test_losses_are_detected_and_synced_records_are_kept",
-        "web/storage/browser_storage.py",
+        "storage/localstorage/storage.py",
         "stored.incarnation not in _marked(",
         "not _marked(",
     ),
     Mutant(
         "a clean shutdown hides the crash before it",
         "test_losses_are_detected_and_synced_records_are_kept",
-        "web/storage/browser_storage.py",
+        "storage/localstorage/storage.py",
         "is_clean = not self._unclean and (",
         "is_clean = (",
     ),
     Mutant(
         "a vote goes only into local storage",
         "test_losses_are_detected_and_synced_records_are_kept",
-        "web/storage/browser_storage.py",
+        "storage/localstorage/storage.py",
         "if sync or self._waiting:",
         "if self._waiting:",
     ),
     Mutant(
         "a killed browser does not tell its member of the crash",
         "test_in_mode_browser_a_killed_member_catches_up_with_the_others",
-        "web/storage/browser_storage.py",
+        "storage/localstorage/storage.py",
         "unclean_shutdown=self._unclean",
         "unclean_shutdown=False",
+    ),
+    Mutant(
+        "a plain page does not learn that its browser was killed",
+        "test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot",
+        "storage/localstorage/storage.py",
+        "unclean_shutdown=self._unclean",
+        "unclean_shutdown=False",
+    ),
+    Mutant(
+        "a journal loads without its votes",
+        "test_a_journal_without_its_votes_is_refused_and_not_changed",
+        "storage/localstorage/storage.py",
+        "if not stored.incarnation and",
+        "if False and",
     ),
     # Pages
     Mutant(

@@ -6,45 +6,45 @@ from functools import partial
 import anyio
 from msgspec import Struct
 
+from tests.unit.storage.localstorage.browser import FakeBrowser
 from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.state_machine.sessions import MAX_STORED_BYTES
-from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage import LocalStorage
 from wraft.storage.localstorage.area import QUOTA
-from wraft.storage.localstorage.fake import FakeArea
 
 SESSION = "0123456789abcdef"
 WRITERS = 64
 
 
 def window(
-    area: FakeArea, network: MemoryNetwork, *, member: str = "a", session: str = SESSION
+    browser: FakeBrowser, network: MemoryNetwork, *, member: str = "a", session: str = SESSION
 ) -> Node[KeyValueCommand, str | None]:
     """A member whose journal is in the localStorage of a browser."""
     return Node(
         KeyValue(),
         node_id=member * 16,
-        storage=LocalStorage(area, journal_prefix("kv", session, member * 16)),
+        storage=LocalStorage(browser.area, browser.page.browser, "kv", session, member * 16),
         transport=network.transport(),
         bootstrap=member == "a",
     )
 
 
-async def write(areas: list[FakeArea], *, count: int, size: int, keys: int) -> int:
-    """Run a member in each area, and write values of this size to ``keys`` keys in turn.
+async def write(browsers: list[FakeBrowser], *, count: int, size: int, keys: int) -> int:
+    """Run a member in each browser, and write values of this size to ``keys`` keys in turn.
 
     Returns how many bytes the members have acknowledged.
     """
     network = MemoryNetwork()
     async with AsyncExitStack() as stack:
         nodes = [
-            await stack.enter_async_context(window(area, network, member=member))
-            for member, area in zip("abc", areas, strict=False)
+            await stack.enter_async_context(window(browser, network, member=member))
+            for member, browser in zip("abc", browsers, strict=False)
         ]
-        await eventually(lambda: len(nodes[0].status().voters) >= len(areas))
+        await eventually(lambda: len(nodes[0].status().voters) >= len(browsers))
 
         async def write_some(first: int) -> None:
             for number in range(first, count, WRITERS):
@@ -58,27 +58,27 @@ async def write(areas: list[FakeArea], *, count: int, size: int, keys: int) -> i
 
 
 async def test_three_members_write_more_than_their_storages_hold() -> None:
-    areas = [FakeArea() for _ in range(3)]
-    assert await write(areas, count=1500, size=8000, keys=25) > 2 * QUOTA
-    assert all(area.used < QUOTA for area in areas)
-    await write(areas, count=WRITERS, size=1, keys=25)
+    browsers = [FakeBrowser() for _ in range(3)]
+    assert await write(browsers, count=1500, size=8000, keys=25) > 2 * QUOTA
+    assert all(browser.area.used < QUOTA for browser in browsers)
+    await write(browsers, count=WRITERS, size=1, keys=25)
 
 
 async def test_a_state_can_need_half_of_the_quota() -> None:
-    assert await write([FakeArea()], count=500, size=50_000, keys=40) > 4 * QUOTA
+    assert await write([FakeBrowser()], count=500, size=50_000, keys=40) > 4 * QUOTA
 
 
 async def test_data_of_other_programs_leaves_less_space() -> None:
-    area = FakeArea()
-    area.setItem("other", "x" * 4_500_000)
-    assert await write([area], count=500, size=8000, keys=12) > QUOTA - 4_500_000
+    browser = FakeBrowser()
+    browser.area.setItem("other", "x" * 4_500_000)
+    assert await write([browser], count=500, size=8000, keys=12) > QUOTA - 4_500_000
 
 
 async def test_several_clusters_share_the_quota() -> None:
-    area = FakeArea()
+    browser = FakeBrowser()
     async with AsyncExitStack() as stack:
         nodes = [
-            await stack.enter_async_context(window(area, MemoryNetwork(), session=digit * 16))
+            await stack.enter_async_context(window(browser, MemoryNetwork(), session=digit * 16))
             for digit in "0123"
         ]
         for number in range(200):

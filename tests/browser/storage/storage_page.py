@@ -5,23 +5,21 @@ import json
 import random
 import secrets
 import traceback
+from contextlib import suppress
 from unittest import SkipTest
 
 from js import deleteFiller, fill, localStorage
 
-from wraft.core import Journal
+from wraft.core import Journal, StorageInUse
 from wraft.core.interfaces import Storage
 from wraft.storage.indexeddb import (
     IndexedDbStorage,
-    SyncedRecordStore,
     journal_name,
-    synced_name,
     this_browser,
 )
 from wraft.storage.indexeddb.storage import Done
-from wraft.storage.localstorage import LocalStorage, journal_prefix, local_area
+from wraft.storage.localstorage import LocalStorage, local_area
 from wraft.testing.conformance import LossyStorageConformance, StorageConformance
-from wraft.web.storage.browser_storage import BrowserStorage
 
 APP = "todo"
 CLUSTER_NAME = "0123456789abcdef"
@@ -67,6 +65,8 @@ class Suite(StorageConformance):
 class IndexedDbSuite(Suite):
     """The whole journal in IndexedDB."""
 
+    flushes = True
+
     async def open(self) -> Storage:
         return Incompressible(this_browser(), journal_name(APP, CLUSTER_NAME, self.member))
 
@@ -86,11 +86,20 @@ class IndexedDbSuite(Suite):
         await deleteFiller()
 
 
-class LocalSuite(Suite):
-    """The whole journal in local storage."""
+class LocalSuite(Suite, LossyStorageConformance):
+    """The journal in local storage, and its synced records in IndexedDB too."""
 
     async def open(self) -> Storage:
-        return LocalStorage(local_area(), journal_prefix(APP, CLUSTER_NAME, self.member))
+        return LocalStorage(local_area(), this_browser(), APP, CLUSTER_NAME, self.member)
+
+    async def save_fast_place(self) -> None:
+        keys = [str(localStorage.key(index)) for index in range(localStorage.length)]
+        self.saved = {key: localStorage.getItem(key) for key in keys}
+
+    async def restore_fast_place(self) -> None:
+        localStorage.clear()
+        for key, value in self.saved.items():
+            localStorage.setItem(key, value)
 
     async def refuse_writes(self) -> None:
         size = 1 << 22
@@ -121,6 +130,17 @@ class LocalSuite(Suite):
         assert errors == [None] * len(records)
         assert list((await (await self.open()).load()).records) == records
 
+    async def test_open_locks_the_cluster_until_close_and_finds_the_member_again(self) -> None:
+        first = await LocalStorage.open("opened", self.member)
+        with suppress(StorageInUse):
+            await LocalStorage.open("opened", self.member)
+            raise AssertionError("it was opened twice")
+        await first.load()
+        await first.close()
+        second = await LocalStorage.open("opened", self.member)
+        await second.close()
+        assert second.node_id == first.node_id
+
     async def test_a_checkpoint_removes_the_records_before_it(self) -> None:
         storage = await self.open()
         await storage.load()
@@ -134,26 +154,6 @@ class LocalSuite(Suite):
         keys = [str(localStorage.key(index)) for index in range(localStorage.length)]
         names = {key.rpartition("/")[2] for key in keys if f"/{self.member}/" in key}
         assert names == {"owner", "checkpoint", "r000000000004"}
-
-
-class BrowserSuite(LocalSuite, LossyStorageConformance):
-    """The journal in local storage, and its synced records in IndexedDB too."""
-
-    async def save_fast_place(self) -> None:
-        keys = [str(localStorage.key(index)) for index in range(localStorage.length)]
-        self.saved = {key: localStorage.getItem(key) for key in keys}
-
-    async def restore_fast_place(self) -> None:
-        localStorage.clear()
-        for key, value in self.saved.items():
-            localStorage.setItem(key, value)
-
-    async def open(self) -> Storage:
-        names = (APP, CLUSTER_NAME, self.member)
-        return BrowserStorage(
-            LocalStorage(local_area(), journal_prefix(*names)),
-            lambda lost: SyncedRecordStore(this_browser(), synced_name(*names), on_lost=lost),
-        )
 
 
 async def run_suite(suite: type[Suite]) -> str:

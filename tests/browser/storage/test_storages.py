@@ -17,7 +17,7 @@ from tests.browser.storage.conftest import QUOTA, StorageBrowser
 
 pytestmark = pytest.mark.nightly
 
-SUITES = ("IndexedDbSuite", "LocalSuite", "BrowserSuite")
+SUITES = ("IndexedDbSuite", "LocalSuite")
 MIN_TESTS = 20
 """The lowest number of tests in a suite."""
 
@@ -65,7 +65,7 @@ json.dumps([found, other.refused])
 """
 TWO_SYNCED_STORES = """
 from wraft.core import StorageError
-from wraft.storage.indexeddb import SyncedRecordStore
+from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 name = synced_name(APP, CLUSTER_NAME, secrets.token_hex(8))
 one, other = SyncedRecordStore(this_browser(), name), SyncedRecordStore(this_browser(), name)
 await one.load()

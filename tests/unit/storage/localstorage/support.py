@@ -4,8 +4,10 @@ from collections.abc import Coroutine
 from typing import Any, TypeVar
 
 from wraft.storage.indexeddb.fake import FakeJsError
-from wraft.storage.localstorage import LocalJournal, LocalStorage, journal_prefix
+from wraft.storage.localstorage import journal_prefix
+from wraft.storage.localstorage._unsynced import UnsyncedJournal
 from wraft.storage.localstorage.fake import FakeArea
+from wraft.storage.localstorage.journal import LocalJournal
 
 T = TypeVar("T")
 
@@ -27,26 +29,26 @@ def run(coroutine: Coroutine[Any, Any, T]) -> T:
     raise AssertionError("the coroutine waits")
 
 
-def opened(area: FakeArea, prefix: str = PREFIX) -> LocalStorage:
+def opened(area: FakeArea, prefix: str = PREFIX) -> UnsyncedJournal:
     """A loaded storage."""
-    storage = LocalStorage(area, prefix)
+    storage = UnsyncedJournal(area, prefix)
     run(storage.load())
     return storage
 
 
 def loaded(area: FakeArea, prefix: str = PREFIX) -> LocalJournal:
     """What a new storage loads."""
-    return run(LocalStorage(area, prefix).load())
+    return run(UnsyncedJournal(area, prefix).load())
 
 
-def append(storage: LocalStorage, record: bytes) -> Exception | None:
+def append(storage: UnsyncedJournal, record: bytes) -> Exception | None:
     answers: list[Exception | None] = []
     storage.append(record, answers.append)
     (answer,) = answers
     return answer
 
 
-def checkpoint(storage: LocalStorage, record: bytes) -> Exception | None:
+def checkpoint(storage: UnsyncedJournal, record: bytes) -> Exception | None:
     answers: list[Exception | None] = []
     storage.checkpoint(record, answers.append)
     (answer,) = answers

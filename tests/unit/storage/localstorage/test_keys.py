@@ -2,17 +2,16 @@ from typing import Any
 
 import pytest
 
-from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, PREFIX
+from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER
 from wraft.core import InvalidConfig
 from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix
-from wraft.storage.localstorage.journal import check_journal_prefix, sequence_of
+from wraft.storage.localstorage.journal import sequence_of
 
 
 def test_each_prefix_starts_with_the_one_before() -> None:
     assert app_prefix("my-app_2") == "raft/my-app_2/"
     assert cluster_prefix("todo", CLUSTER) == f"raft/todo/{CLUSTER}/"
     assert journal_prefix("todo", CLUSTER, MEMBER) == f"raft/todo/{CLUSTER}/{MEMBER}/"
-    assert check_journal_prefix(PREFIX) == PREFIX
 
 
 @pytest.mark.parametrize(
@@ -35,16 +34,6 @@ def test_a_name_that_cannot_be_a_cluster_is_refused_and_not_repeated(cluster_nam
 def test_a_name_that_cannot_be_a_member_is_refused(member: Any) -> None:
     with pytest.raises(InvalidConfig, match="member must be 16 hexadecimal digits"):
         journal_prefix(APP, CLUSTER, member)
-
-
-@pytest.mark.parametrize("prefix", ["", PREFIX[:-1], PREFIX + "r", PREFIX + "/", f"b{PREFIX}"])
-def test_another_prefix_is_refused(prefix: str) -> None:
-    with pytest.raises(
-        InvalidConfig, match=r"is not the prefix of a journal: use journal_prefix\("
-    ):
-        check_journal_prefix(prefix)
-    with pytest.raises(InvalidConfig, match="app must be"):
-        check_journal_prefix(PREFIX.replace("todo", "TODO"))
 
 
 @pytest.mark.parametrize(

@@ -19,11 +19,10 @@ from tests.unit.storage.localstorage.support import (
 from tests.unit.storage.refusals import is_refusal
 from wraft.core import JournalDamaged, StorageError, StorageFailed, StorageFull
 from wraft.storage.indexeddb.fake import FakeJsError
-from wraft.storage.localstorage import LocalStorage
+from wraft.storage.localstorage._unsynced import Records, UnsyncedJournal, records_of
 from wraft.storage.localstorage.area import local_area
 from wraft.storage.localstorage.fake import FakeArea, Missing
 from wraft.storage.localstorage.journal import OWNER
-from wraft.storage.localstorage.storage import Records, records_of
 
 FIRST = f"{PREFIX}r000000000001"
 
@@ -68,8 +67,8 @@ def test_a_record_must_be_bytes() -> None:
 
 
 def test_a_storage_loads_once() -> None:
-    for use in (LocalStorage.load, LocalStorage.close):
-        storage = LocalStorage(FakeArea(), PREFIX)
+    for use in (UnsyncedJournal.load, UnsyncedJournal.close):
+        storage = UnsyncedJournal(FakeArea(), PREFIX)
         run(use(storage))
         with pytest.raises(RuntimeError, match="loads only once"):
             run(storage.load())
@@ -77,7 +76,7 @@ def test_a_storage_loads_once() -> None:
 
 def test_writes_before_load_and_after_close_fail() -> None:
     area = FakeArea()
-    storage = LocalStorage(area, PREFIX)
+    storage = UnsyncedJournal(area, PREFIX)
     assert is_refusal(append(storage, b"early"), "not loaded yet")
     assert is_refusal(checkpoint(storage, b"early"), "not loaded yet")
     assert area.items == {}
@@ -93,7 +92,7 @@ def test_writes_before_load_and_after_close_fail() -> None:
 
 def test_a_journal_in_a_full_storage_loads_and_writes_fail() -> None:
     area = FakeArea(quota=10)
-    storage = LocalStorage(area, PREFIX)
+    storage = UnsyncedJournal(area, PREFIX)
     assert run(storage.load()).records == []
     assert isinstance(append(storage, b"1"), StorageFull)
     assert area.items == {}
@@ -107,7 +106,7 @@ def test_an_area_that_cannot_be_read_is_refused() -> None:
     area = Forbidden()
     area.setItem("k", "v")
     with pytest.raises(StorageError, match="a reason"):
-        run(LocalStorage(area, PREFIX).load())
+        run(UnsyncedJournal(area, PREFIX).load())
 
 
 def test_every_error_of_the_browser_fails_the_write() -> None:
@@ -127,7 +126,7 @@ def test_a_checkpoint_counts_even_if_the_old_records_cannot_be_removed() -> None
     fail(area, "remove", "/r")
     assert checkpoint(storage, b"all") is None
     assert is_refusal(append(storage, b"2"), "refused access")
-    storage = LocalStorage(area, PREFIX)
+    storage = UnsyncedJournal(area, PREFIX)
     assert run(storage.load()).checkpoint == b"all"
     assert is_refusal(append(storage, b"2"), "refused access")
     assert FIRST in area.items
@@ -141,7 +140,7 @@ def test_a_checkpoint_counts_even_if_the_old_records_cannot_be_removed() -> None
 
 @pytest.mark.parametrize("write", [append, checkpoint])
 def test_a_member_notices_that_its_journal_was_removed(
-    write: Callable[[LocalStorage, bytes], Exception | None],
+    write: Callable[[UnsyncedJournal, bytes], Exception | None],
 ) -> None:
     area = FakeArea()
     storage = opened(area)
@@ -171,7 +170,7 @@ def test_a_damaged_journal_is_not_changed() -> None:
     append(opened(area), b"1")
     area.setItem(FIRST, "\u20ac")
     before = dict(area.items)
-    storage = LocalStorage(area, PREFIX)
+    storage = UnsyncedJournal(area, PREFIX)
     with pytest.raises(JournalDamaged):
         run(storage.load())
     assert is_refusal(append(storage, b"2"), "not loaded yet")

@@ -16,7 +16,6 @@ from hypothesis.stateful import (
 from tests.unit.storage.localstorage.support import (
     APP,
     CLUSTER,
-    MEMBER,
     PREFIX,
     append,
     checkpoint,
@@ -25,7 +24,8 @@ from tests.unit.storage.localstorage.support import (
     run,
 )
 from wraft.core import JournalDamaged, StorageFull
-from wraft.storage.localstorage import LocalStorage, clear, find_member
+from wraft.storage.localstorage import clear, clusters
+from wraft.storage.localstorage._unsynced import UnsyncedJournal
 from wraft.storage.localstorage.fake import FakeArea
 
 FOREIGN = {"theme": "dark", "raft/todo2/x": "1", f"raft/todo/{CLUSTER}0/y": "2"}
@@ -75,7 +75,7 @@ class CrashingTab(RuleBasedStateMachine):
 
     def restart(self) -> Contents:
         """Return what the next tab loads."""
-        self.storage = LocalStorage(self.area, PREFIX)
+        self.storage = UnsyncedJournal(self.area, PREFIX)
         self.refused = False
         journal = run(self.storage.load())
         return journal.checkpoint, tuple(journal.records)
@@ -126,12 +126,12 @@ class CrashingTab(RuleBasedStateMachine):
     def clear(self, changes: int) -> None:
         """Clear the cluster. If that crashes, the rest must not look like a shorter journal."""
         if self.crashes(changes, lambda: clear(self.area, APP, CLUSTER)) and changes:
-            if find_member(self.area, APP, CLUSTER) == MEMBER:
+            if CLUSTER in clusters(self.area, APP):
                 with pytest.raises(JournalDamaged):
                     loaded(self.area)
             clear(self.area, APP, CLUSTER)
         elif changes:
-            assert find_member(self.area, APP, CLUSTER) is None
+            assert CLUSTER not in clusters(self.area, APP)
         if changes:
             self.acknowledged = (None, ())
         assert self.restart() == self.acknowledged

@@ -14,13 +14,14 @@ from tests.unit.storage.localstorage.support import (
     opened,
 )
 from wraft.core import JournalDamaged, StorageFull
-from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage import journal_prefix
+from wraft.storage.localstorage._unsynced import UnsyncedJournal
 from wraft.storage.localstorage.area import QUOTA
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.localstorage.journal import is_packed
 
 
-def full(records: int = 40, size: int = 100) -> tuple[FakeArea, LocalStorage]:
+def full(records: int = 40, size: int = 100) -> tuple[FakeArea, UnsyncedJournal]:
     """A storage without any free space."""
     area = FakeArea()
     storage = opened(area)

@@ -14,6 +14,7 @@ from tests.unit.storage.localstorage.support import (
 )
 from tests.unit.storage.refusals import is_refusal
 from wraft.core import InvalidConfig, JournalDamaged
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import QUOTA, journal_prefix
 from wraft.storage.localstorage.fake import FakeArea, Missing
 from wraft.storage.localstorage.stored_clusters import (
@@ -45,43 +46,43 @@ def write(area: FakeArea, cluster_name: str, member: str, app: str = APP) -> Non
     append(opened(area, journal_prefix(app, cluster_name, member)), b"record")
 
 
-def test_members_are_found_by_their_cluster(area: FakeArea) -> None:
-    assert find_member(area, APP, CLUSTER) is None
+async def test_members_are_found_by_their_cluster(area: FakeArea) -> None:
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) is None
     assert clusters(area, APP) == {}
     write(area, OTHER_CLUSTER, MEMBER)
     write(area, CLUSTER, OTHER_MEMBER)
     write(area, CLUSTER, MEMBER, app="bench")
-    assert find_member(area, APP, CLUSTER) == OTHER_MEMBER
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) == OTHER_MEMBER
     checkpoint(opened(area), b"checkpoint")
     assert clusters(area, APP) == {CLUSTER: (MEMBER, OTHER_MEMBER), OTHER_CLUSTER: (MEMBER,)}
     assert list(clusters(area, APP)) == [CLUSTER, OTHER_CLUSTER]
     with pytest.raises(JournalDamaged, match=f"2 members.*{MEMBER}, {OTHER_MEMBER}.*Clear"):
-        find_member(area, APP, CLUSTER)
+        await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER)
 
 
-def test_a_member_that_has_stored_nothing_does_not_count(area: FakeArea) -> None:
+async def test_a_member_that_has_stored_nothing_does_not_count(area: FakeArea) -> None:
     opened(area)
-    assert find_member(area, APP, CLUSTER) is None
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) is None
     write(area, CLUSTER, OTHER_MEMBER)
-    assert find_member(area, APP, CLUSTER) == OTHER_MEMBER
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) == OTHER_MEMBER
 
 
-def test_records_without_a_beginning_are_remains(area: FakeArea) -> None:
+async def test_records_without_a_beginning_are_remains(area: FakeArea) -> None:
     area.items[f"{PREFIX}r000000000007"] = area.items[f"{PREFIX}r000000000008"] = "record"
     assert clusters(area, APP) == {}
     write(area, CLUSTER, OTHER_MEMBER)
-    assert find_member(area, APP, CLUSTER) == OTHER_MEMBER
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) == OTHER_MEMBER
     assert remove_orphans(area, APP, CLUSTER) == 2
     assert remove_orphans(area, APP, CLUSTER) == 0
-    assert find_member(area, APP, CLUSTER) == OTHER_MEMBER
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) == OTHER_MEMBER
     assert FOREIGN.items() <= area.items.items()
 
 
 @pytest.mark.parametrize("name", ["owner", "checkpoint", "r000000000001"])
-def test_a_damaged_journal_is_no_remains(name: str) -> None:
+async def test_a_damaged_journal_is_no_remains(name: str) -> None:
     area = FakeArea()
     area.items[PREFIX + name] = area.items[f"{PREFIX}r000000000007"] = "something"
-    assert find_member(area, APP, CLUSTER) == MEMBER
+    assert await find_member(area, fake_browser(FakeIndexedDb()), APP, CLUSTER) == MEMBER
     assert remove_orphans(area, APP, CLUSTER) == 0
     assert area.length == 2
 
@@ -119,4 +120,4 @@ def test_the_names_are_checked() -> None:
     with pytest.raises(InvalidConfig):
         clear(FakeArea(), APP, "")
     with pytest.raises(InvalidConfig):
-        find_member(FakeArea(), "a/b", CLUSTER)
+        clusters(FakeArea(), "a/b")

@@ -4,7 +4,6 @@ import pytest
 
 from wraft.core import errors
 from wraft.web.notices.errors import error_screen, failed_write
-from wraft.web.storage.cluster_store import StorageMismatch
 
 
 @pytest.mark.parametrize(
@@ -20,7 +19,6 @@ from wraft.web.storage.cluster_store import StorageMismatch
         (errors.StorageFull("It."), "is full.", "Delete what you do not need"),
         (errors.UnsupportedVersion("Later."), "newer version", "Try again"),
         (errors.StorageError("It says no."), "It says no.", "Fix that"),
-        (StorageMismatch("No votes."), "list is damaged.", "open the link again"),
         (RuntimeError("boom"), "unexpected error stopped this page: boom.", "console"),
         (
             ExceptionGroup("outer", [ExceptionGroup("inner", [errors.JournalDamaged("gap")])]),

@@ -8,12 +8,11 @@ from tests.waiting import eventually
 from wraft.core import Journal, JournalDamaged
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
-from wraft.storage.localstorage import journal_prefix
+from wraft.storage.localstorage import LocalStorage, journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.web.storage.browser_storage import BrowserStorage
-from wraft.web.storage.cluster_store import ClusterStore, MemberStorage, StorageMismatch
+from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
 
 APP = "todo"
 MEMBER = "00000000000000aa"
@@ -69,7 +68,7 @@ async def test_the_mode_decides_where_the_journal_is() -> None:
     assert browser.area.items == {}
     assert list(browser.databases.stored) == [journal_name(*browser.names, MEMBER)]
     browser = Browser("browser")
-    assert isinstance(await browser.write(), BrowserStorage)
+    assert isinstance(await browser.write(), LocalStorage)
     assert browser.area.items[f"{journal_prefix(*browser.names, MEMBER)}r000000000002"] == "record"
     assert list(browser.databases.stored) == [synced_name(*browser.names, MEMBER)]
 
@@ -106,8 +105,10 @@ async def test_a_journal_without_its_votes_is_refused_and_not_changed() -> None:
     await browser.write()
     browser.databases.evict(synced_name(*browser.names, MEMBER))
     before = dict(browser.area.items)
-    with pytest.raises(StorageMismatch, match="votes are missing"):
-        await browser.store().find_member()
+    for _ in range(2):
+        assert await browser.store().find_member() == MEMBER
+        with pytest.raises(JournalDamaged, match="votes are missing"):
+            await browser.store().open(MEMBER).load()
     assert browser.area.items == before
 
 
@@ -119,14 +120,14 @@ async def test_a_journal_with_the_votes_of_another_member_is_refused() -> None:
     browser.area.clear()
     await browser.write(OTHER)
     browser.area.items = items
-    with pytest.raises(StorageMismatch, match=f"of member {MEMBER}.* of {OTHER}"):
+    with pytest.raises(JournalDamaged, match=f"2 members.*{MEMBER}, {OTHER}"):
         await browser.store().find_member()
 
 
 async def test_a_journal_of_the_other_mode_is_refused() -> None:
     browser = Browser("disk")
     browser.area.setItem(journal_prefix(*browser.names, MEMBER) + "r000000000001", "record")
-    with pytest.raises(StorageMismatch, match="on disk, but local storage has some"):
+    with pytest.raises(JournalDamaged, match="on disk, but local storage has some"):
         await browser.store().find_member()
 
 

@@ -5,12 +5,7 @@ from collections.abc import Callable, Sequence
 from typing import Self
 from unittest import SkipTest
 
-from wraft.core.interfaces import (
-    BoundedStorage,
-    Journal,
-    Storage,
-    TearingStorage,
-)
+from wraft.core.interfaces import BoundedStorage, Journal, Storage, TearingStorage
 from wraft.testing.conformance.waiting import turns, until
 
 LARGE = 100_000
@@ -28,6 +23,8 @@ class StorageConformance:
     For example::
 
         class TestMyStorage(StorageConformance):
+            flushes = True
+
             @pytest.fixture(autouse=True)
             def _path(self, tmp_path: Path) -> None:
                 self.path = tmp_path / "journal"
@@ -40,6 +37,8 @@ class StorageConformance:
 
     timeout: float = 30.0
     """Seconds to wait until a write is durable."""
+    flushes: bool = False
+    """Set this only if each write is flushed to disk before ``done``, which no test can observe."""
 
     async def open(self) -> Storage:
         """Return a storage on this test's medium, as a starting process would. Do not load it."""
@@ -164,6 +163,16 @@ class StorageConformance:
             expect(await medium.restart_after_crash(), records)
             await medium.store([b"after the crash"])
             expect(await medium.restart_after_crash(), [*records, b"after the crash"])
+
+    async def test_a_storage_that_does_not_flush_reports_a_crash(self) -> None:
+        async with self._medium() as medium:
+            medium.append(b"vote", sync=True)
+            await medium.store([b"entry"])
+            journal = await medium.restart_after_crash()
+            assert self.flushes or (journal.unclean_shutdown and journal.last_synced == b"vote"), (
+                "a crash could lose acknowledged records unnoticed: return unclean_shutdown and "
+                "last_synced, or flush each write to disk and set flushes = True in this suite"
+            )
 
     async def test_a_crash_leaves_the_first_records(self) -> None:
         records = _records(25)
@@ -343,15 +352,11 @@ class LossyStorageConformance(StorageConformance):
 
     async def save_fast_place(self) -> None:
         """Copy the content of the fast place."""
-        raise SkipTest(
-            "not tested with lost records: override save_fast_place and restore_fast_place"
-        )
+        raise NotImplementedError("override save_fast_place and restore_fast_place")
 
     async def restore_fast_place(self) -> None:
         """Replace the content of the fast place with the copy. This is called after ``crash``."""
-        raise SkipTest(
-            "not tested with lost records: override save_fast_place and restore_fast_place"
-        )
+        raise NotImplementedError("override save_fast_place and restore_fast_place")
 
     async def test_a_clean_shutdown_is_recognized(self) -> None:
         async with self._medium() as medium:

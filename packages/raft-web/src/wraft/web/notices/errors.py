@@ -6,7 +6,6 @@ from typing import Final, Literal, NamedTuple
 
 from wraft.core import errors
 from wraft.web.page.messages import error_text
-from wraft.web.storage.cluster_store import StorageMismatch
 
 # --- the error screen -----------------------------------------------------------------------------
 
@@ -33,7 +32,6 @@ class ErrorScreen(NamedTuple):
 
 _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     (errors.StorageFull, _FULL, _FREE),
-    (StorageMismatch, _DAMAGED, _CLEAR),
     (errors.JournalDamaged, _DAMAGED, _CLEAR),
     (errors.WrongJournal, "This browser's copy belongs to another device.", _CLEAR),
     (

@@ -19,7 +19,7 @@ from wraft.core import (
     prepare_bootstrap,
 )
 from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.storage.localstorage import free_space
+from wraft.storage.localstorage import LocalStorage, free_space
 from wraft.transport.common import (
     CombinedTransport,
     new_member_id,
@@ -39,7 +39,6 @@ from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.old_versions import OldVersions
 from wraft.web.shell.window_member import WindowMember
-from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import (
     PendingChangeStore,
     clear_cluster,
@@ -149,7 +148,7 @@ class MemberRunner:
         storage = store.open(member, on_lost=self._on_storage_lost)
         parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
         self._on_close = [one.leave for one in parts]
-        if isinstance(storage, BrowserStorage):
+        if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
         node: Node[Any, Any] = Node(
             page.make_state(),
@@ -312,7 +311,7 @@ class MemberRunner:
 
     def _local_space(self, storage: MemberStorage) -> int | None:
         store = self.store
-        if not isinstance(storage, BrowserStorage):
+        if not isinstance(storage, LocalStorage):
             return None
         return free_space(store.area, store.app, store.name, storage.used)
 

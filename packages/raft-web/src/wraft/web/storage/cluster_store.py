@@ -20,25 +20,17 @@ from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
-from wraft.core import StorageError, prepare_bootstrap
+from wraft.core import JournalDamaged, StorageError, prepare_bootstrap
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb import SYNCED, Browser, IndexedDbStorage, SyncedRecordStore
-from wraft.storage.localstorage import (
-    Area,
-    LocalStorage,
-    cluster_prefix,
-    journal_prefix,
-    keys_under,
-    usage,
-)
+from wraft.storage.indexeddb import Browser, IndexedDbStorage
+from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
 from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of, kind_of
 from wraft.transport.common.decoding import JsonDecoder
-from wraft.web.storage.browser_storage import BrowserStorage
 
 T = TypeVar("T")
 
-MemberStorage: TypeAlias = BrowserStorage | IndexedDbStorage
+MemberStorage: TypeAlias = LocalStorage | IndexedDbStorage
 """A `wraft.core.Storage` that knows its size and quota."""
 
 MAX_TITLE: Final = 100
@@ -65,10 +57,6 @@ _SUBMITTED: Final = "raft-web-submitted/{app}/"
 
 MAX_NAMES: Final = 50
 """How many names are remembered. The most recently seen are kept."""
-
-
-class StorageMismatch(Exception):
-    """The stored parts of a cluster are inconsistent. They were left unchanged."""
 
 
 class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -101,22 +89,13 @@ class ClusterStore:
     async def find_member(self) -> str | None:
         """Return the id of the member that has its journal here, or None if there is none.
 
-        :raises StorageMismatch: parts of the data are missing, or are of another member or mode
-        :raises StorageError: there are several members, or the browser refuses
+        :raises StorageError: there are several members or modes, or the browser refuses
         """
-        local = localstorage.find_member(self.area, self.app, self.name)
-        if self.durability is Durability.DISK:
-            if local is not None:
-                raise _mismatch("the cluster stores its data on disk, but local storage has some")
-            return await indexeddb.find_member(self.browser, self.app, self.name)
-        synced = await indexeddb.find_member(self.browser, self.app, self.name, SYNCED)
-        # The synced record is written first, so it may be there alone: then a crash has lost the
-        # whole journal, and `BrowserStorage.load` reports that.
-        if local is not None and synced is None:
-            raise _mismatch("the votes are missing, which are stored beside the journal")
-        if local not in {None, synced}:
-            raise _mismatch(f"the journal is of member {local}, but the votes are of {synced}")
-        return synced
+        if self.durability is Durability.BROWSER:
+            return await localstorage.find_member(self.area, self.browser, self.app, self.name)
+        if self.name in localstorage.clusters(self.area, self.app):
+            raise JournalDamaged("The cluster stores its data on disk, but local storage has some.")
+        return await indexeddb.find_member(self.browser, self.app, self.name)
 
     def open(
         self, member: str, *, on_lost: Callable[[StorageError], None] | None = None
@@ -129,12 +108,7 @@ class ClusterStore:
         browser, names = self.browser, (self.app, self.name, member)
         if self.durability is Durability.DISK:
             return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
-        localstorage.remove_orphans(self.area, self.app, self.name)
-        return BrowserStorage(
-            LocalStorage(self.area, journal_prefix(*names)),
-            lambda lost: SyncedRecordStore(browser, indexeddb.synced_name(*names), on_lost=lost),
-            on_lost=on_lost,
-        )
+        return LocalStorage(self.area, browser, *names, on_lost=on_lost)
 
     async def create(self, state: Any) -> None:
         """Store a new cluster that starts with this state.
@@ -219,12 +193,6 @@ class ClusterStore:
         if new.find_bookmark() is None:
             new.save_bookmark(now, old.title)
         self._write_bookmark(Bookmark(self.key, 0, old.title, new.key, hide))
-
-
-def _mismatch(what: str) -> StorageMismatch:
-    return StorageMismatch(
-        f"The data that this browser stored for this cluster does not belong together: {what}."
-    )
 
 
 class PendingChangeStore:

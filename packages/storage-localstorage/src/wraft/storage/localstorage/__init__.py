@@ -1,12 +1,10 @@
 """A member's journal in a browser's localStorage.
 
-`LocalStorage` stores the journal, and `lock_member` ensures that only one tab uses it.
-`find_member`, `clusters`, `usage`, `free_space` and `clear` manage what is stored.
+`LocalStorage.open` is all that a page needs. The other functions manage what is stored.
 """
 
 from wraft.storage.indexeddb import cluster_prefix, journal_prefix
 from wraft.storage.localstorage.area import QUOTA, Area, keys_under, local_area
-from wraft.storage.localstorage.journal import LocalJournal
 from wraft.storage.localstorage.storage import LocalStorage
 from wraft.storage.localstorage.stored_clusters import (
     MemberLock,
@@ -15,14 +13,12 @@ from wraft.storage.localstorage.stored_clusters import (
     find_member,
     free_space,
     lock_member,
-    remove_orphans,
     usage,
 )
 
 __all__ = [
     "QUOTA",
     "Area",
-    "LocalJournal",
     "LocalStorage",
     "MemberLock",
     "clear",
@@ -34,6 +30,5 @@ __all__ = [
     "keys_under",
     "local_area",
     "lock_member",
-    "remove_orphans",
     "usage",
 ]

@@ -11,8 +11,7 @@ from typing import Any
 
 from msgspec import Struct
 
-from wraft.core import InvalidConfig, Journal, JournalDamaged
-from wraft.storage.indexeddb import journal_prefix
+from wraft.core import Journal, JournalDamaged
 from wraft.storage.localstorage.area import Area, code_units, keys_under
 
 FORMAT = "1"
@@ -22,10 +21,10 @@ STOPPED = "stopped"
 
 
 class LocalJournal(Journal):
-    """The result of `LocalStorage.load`. It is never torn, as each value is stored atomically."""
+    """The result of `UnsyncedJournal.load`. It is never torn, as values are stored atomically."""
 
     shutdown_marker: str | None = None
-    """The marker of `LocalStorage.shut_down`, if the journal still ends with the same record."""
+    """The marker of `UnsyncedJournal.shut_down`, if the journal still ends with the same record."""
 
 
 class StoredJournal(Struct):
@@ -164,17 +163,6 @@ OWNER = "owner"
 CHECKPOINT = "checkpoint"
 RECORD = "r"
 DIGITS = 12
-
-
-def check_journal_prefix(prefix: str) -> str:
-    """Return `prefix` after validating it.
-
-    :raises InvalidConfig: `journal_prefix` could not have returned it
-    """
-    parts = str(prefix).split("/")
-    if len(parts) != 5 or parts[0] != "raft" or parts[4] != "":
-        raise InvalidConfig(f"{prefix!r} is not the prefix of a journal: use journal_prefix()")
-    return journal_prefix(*parts[1:4])
 
 
 def record_name(sequence: int) -> str:

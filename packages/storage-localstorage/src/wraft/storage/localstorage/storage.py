@@ -1,375 +1,279 @@
-"""The journal of a running member in localStorage. All calls are synchronous.
+"""`LocalStorage`: a fast, lossy storage that detects when it has lost records.
 
-Each operation is atomic, even if a crash occurs between two calls to the browser:
+The journal is in local storage, where a write takes microseconds but a browser crash loses the last
+few seconds. A `SyncedRecordStore` in IndexedDB keeps two things on disk: the newest synced record
+(a term or a vote), and the number of the last incarnation. A clean shutdown writes that number to
+local storage as a marker, after all records. If the next `load` finds the marker, no record was
+lost. Otherwise some may be missing, which `Journal.unclean_shutdown` reports.
 
-- `append` is a single `setItem` of a new key.
-- `checkpoint` is a single `setItem` of the checkpoint key, after which the older records are
-  ignored. They are removed afterwards, or by the next `load`.
-- If a checkpoint does not fit next to the records that it replaces, they are packed first, with one
-  `setItem` each. This changes their size but not their content.
+Writes are ordered as follows:
 
-`load` writes a random token to the owner key, and every write checks it, so a member notices if its
-journal is removed or another window loads it. The check takes a tenth of a write's time. It cannot
-detect that someone has removed the newest records by hand.
+1. `load` persists the new incarnation's number before anything else is written. If interrupted, it
+   marks this incarnation or the previous one as clean. Numbers are random, since otherwise a later
+   incarnation could reuse one, lose records, and mistake this marker for its own.
+2. A synced record is written to IndexedDB, then to local storage, and only then acknowledged.
+   Later records wait for it, so that the journal stays in order.
+3. `stop` or `close` writes the marker. After an unclean shutdown, no marker is written until a
+   synced record has been stored: the member has not yet recorded its data loss, so the next
+   incarnation must detect it again.
 """
 
+from __future__ import annotations
+
+import asyncio
 import secrets
+from collections import deque
 from collections.abc import Callable
-from typing import Any, Final
+from contextlib import ExitStack
+from enum import Enum
 
-from wraft.core import StorageError, StorageFull
-from wraft.storage.indexeddb import storage_error
-from wraft.storage.localstorage.area import QUOTA, Area
-from wraft.storage.localstorage.journal import (
-    CHECKPOINT,
-    DIGITS,
-    FORMAT,
-    OWNER,
-    RECORD,
-    LocalJournal,
-    check_journal_prefix,
-    decode_record,
-    encode_checkpoint,
-    is_packed,
-    pack,
-    packed_units,
-    read_journal,
-    record_name,
-    stopped_owner,
-)
-from wraft.storage.localstorage.stored_clusters import units_of_others
+from msgspec import Struct
 
-Done = Callable[[Exception | None], None]
+from wraft.core import Journal, JournalDamaged, StorageError, StorageInUse
+from wraft.storage import indexeddb
+from wraft.storage.indexeddb import Browser, SyncedRecordStore, call_each, synced_name
+from wraft.storage.localstorage import stored_clusters
+from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
+from wraft.storage.localstorage.area import QUOTA, Area, local_area
 
-_MEASURE_EVERY = 1024 * 1024
-"""Code units written between measurements of the origin, each of which reads all its keys."""
+_MAX_STEP = 2**32
+"""The number of an incarnation is the last one plus a random step up to this."""
+
+
+class _Kind(Enum):
+    RECORD = 1
+    SYNCED = 2
+    CHECKPOINT = 3
+
+
+class _Write(Struct, frozen=True):
+    kind: _Kind
+    record: bytes
+    done: Done
 
 
 class LocalStorage:
-    """One member's journal in a storage area.
+    """A journal in local storage, with its synced records on disk.
 
-    Lock the member first (`lock_member`), and hold the lock for as long as you use this object.
-    Call `load` once, before anything else. After an error, every later write fails; create a new
-    object to continue.
+    Use `open`, unless you lock the member and call `stop` yourself. After one write fails, in
+    either store, all later ones are rejected.
 
-    :param area: `local_area()`, or an object with the same methods
-    :param prefix: the result of `journal_prefix`
-    :raises InvalidConfig: `prefix` is invalid
+    :param on_lost: called if the browser deletes the synced records, for example because the user
+        clears the site's data. Nothing more is written, and the member must stop
     """
 
-    __slots__ = (
-        "_area",
-        "_checkpoint_units",
-        "_error",
-        "_first",
-        "_fresh",
-        "_get",
-        "_key_units",
-        "_last",
-        "_measured_at",
-        "_others",
-        "_owner_key",
-        "_packed_units",
-        "_prefix",
-        "_records",
-        "_remove",
-        "_set",
-        "_token",
-        "used",
-    )
+    quota = QUOTA
+    """Code units that local storage has for the whole site."""
 
-    _records: "Records"  # exists after `load`
-    used: int
-    """The journal's size in code units, including keys."""
+    def __init__(
+        self,
+        area: Area,
+        browser: Browser,
+        app: str,
+        cluster_name: str,
+        node_id: str,
+        *,
+        on_lost: Callable[[StorageError], None] | None = None,
+    ) -> None:
+        self.node_id = node_id
+        """The id of the member, for `Node`."""
+        names = app, cluster_name, node_id
+        self._area, self._app, self._cluster_name = area, app, cluster_name
+        self._journal = UnsyncedJournal(area, indexeddb.journal_prefix(*names))
+        self._synced = SyncedRecordStore(browser, synced_name(*names), on_lost=self._on_lost)
+        self._cleanup = ExitStack()
+        self._lost = on_lost
+        self._incarnations: tuple[int, ...] = ()
+        """The number of this incarnation. While it is being stored, the last one's is before it."""
+        self._unclean = False
+        """The last shutdown was unclean, and no synced record was stored since."""
+        self._waiting: deque[_Write] = deque()
+        """A synced record on its way to the disk, and the writes behind it."""
+        self._syncing = False
+        self._idle: asyncio.Event | None = None
 
-    def __init__(self, area: Area, prefix: str) -> None:
-        self._area = area
-        self._prefix = check_journal_prefix(prefix)
-        self._key_units = len(prefix + record_name(1))
-        self._owner_key = prefix + OWNER
-        # Looking up a method of a JavaScript object costs more than calling it.
-        self._get, self._set, self._remove = area.getItem, area.setItem, area.removeItem
-        self._token = ""
-        self._first, self._last = 1, 0
-        self.used = self._checkpoint_units = self._packed_units = 0
-        self._others: int | None = None
-        """Code units of all other keys of the origin."""
-        self._measured_at = 0
-        self._fresh = True
-        self._error: Exception | None = StorageError("The journal is not loaded yet.")
+    @classmethod
+    async def open(cls, app: str, cluster_name: str) -> LocalStorage:
+        """Lock a cluster for this tab, and return the storage of its stored member, or a new one.
 
-    async def load(self) -> LocalJournal:
-        """Read and check the whole journal. Any other window using it can no longer write.
-
-        If the storage is too full even for the owner key, the journal is still returned, but
-        every write fails.
-
-        :raises JournalDamaged: data is missing or changed
-        :raises StorageError: the browser does not allow it to be read
-        :raises RuntimeError: the storage was loaded or closed before
+        :param cluster_name: 16 hexadecimal digits that identify the cluster
+        :raises StorageError: another tab has it open (`StorageInUse`), or the browser refuses
         """
-        if not self._fresh:
-            raise RuntimeError("a storage loads only once: make a new one")
-        self._fresh = False
-        try:
-            found = read_journal(self._area, self._prefix)
-        except StorageError:
-            raise
-        except Exception as error:
-            raise storage_error(error) from error
-        self._token = f"{FORMAT} {secrets.token_hex(8)}"
-        self._records = records_of(self._area, self._prefix, self._token)
-        self._first, self._last = found.first, found.last
-        self._checkpoint_units = found.checkpoint_units
-        self._packed_units = found.packed_units
-        self.used = found.used + len(self._owner_key) + len(self._token)
-        self._error = None
-        try:
-            self._set(self._owner_key, self._token)
-            for key in found.superseded:
-                self._remove(key)
-        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._error = storage_error(error)
-        return found.journal
-
-    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:  # noqa: ARG002  see `sync` below
-        """Append a record, and call `done` before returning.
-
-        `done` is called with None if the record is stored, or with an error. After an error nothing
-        of the record is stored, and everything stored before is intact.
-
-        :param sync: has no effect here. `done` never guarantees that the record is on disk
-        :raises TypeError: `record` is not bytes. Nothing is stored, and `done` is not called
-        """
-        if not isinstance(record, bytes):
-            raise _not_bytes(record)
-        if self._error is None:
-            sequence = self._last + 1
-            try:
-                if self._records.append(sequence, record):
-                    self._last = sequence
-                    self.used += self._key_units + len(record)
-                else:
-                    self._error = self._altered()
-            except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(error)
-        done(self._error)
-
-    def checkpoint(self, record: bytes, done: Done) -> None:
-        """Replace the whole journal with one record. Calls `done` as `append` does.
-
-        Blocks the page for about 5 microseconds per replaced record, or ten times as long if the
-        records must be packed first.
-        """
-        if not isinstance(record, bytes):
-            raise _not_bytes(record)
-        if self._error is None:
-            try:
-                if self._get(self._owner_key) == self._token:
-                    self._put_checkpoint(encode_checkpoint(self._last, record), len(record))
-                else:
-                    self._error = self._altered()
-            except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(error)
-        failure = self._error
-        if failure is None:
-            self._remove_replaced()
-        done(failure)
-
-    def free_space(self) -> int:
-        """Return roughly how many bytes of records still fit.
-
-        Other keys of the origin are measured at the first call, and again after every megabyte that
-        is written or removed here.
-        """
-        if self._others is None or abs(self.used - self._measured_at) >= _MEASURE_EVERY:
-            self._others = units_of_others(self._area, self._prefix)
-            self._measured_at = self.used
-        return QUOTA - self._others - self.used
-
-    def can_store_checkpoint(self, size: int) -> bool:
-        """Whether a checkpoint of `size` bytes can replace the last one, if records are packed.
-
-        A packed record needs its key, and half of its bytes plus two code units.
-        """
-        owner = len(self._owner_key) + len(self._token)
-        fixed = (self._last - self._first + 1) * (self._key_units + 4)
-        plain = self.used - self._checkpoint_units - self._packed_units
-        packable = max(plain - owner - fixed, 0)
-        needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_units(size)
-        return needed <= self.free_space() + self._checkpoint_units + packable // 2
-
-    @property
-    def error(self) -> Exception | None:
-        """The error that every write fails with, or None."""
-        return self._error
-
-    def shut_down(self, marker: str | None, error: Exception | None = None) -> None:
-        """Store a clean-shutdown marker, and make every later write fail.
-
-        The next `load` returns it as `LocalJournal.shutdown_marker` if the journal still ends with
-        the same record. The marker is stored after all records, so a browser that has lost records
-        has lost the marker too. Does nothing if writes are already failing.
-
-        :param marker: the marker, or None to store none
-        :param error: what later writes fail with; defaults to a `StorageError`
-        """
-        if self._error is not None:
-            return
-        self._error = error or StorageError("The journal was shut down. Reload to continue.")
-        if marker is not None:
-            try:
-                if self._get(self._owner_key) == self._token:
-                    self._set(self._owner_key, stopped_owner(self._last, marker))
-            except Exception as cause:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(cause)
-
-    async def close(self) -> None:
-        """Make every later call fail. There is nothing to flush. Idempotent."""
-        self._fresh = False
-        self._error = StorageError("The journal is closed. Make a new storage and load it.")
-
-    def _put_checkpoint(self, value: str, size: int) -> None:
-        key = self._prefix + CHECKPOINT
-        units = len(key) + DIGITS + packed_units(size)
-        try:
-            self._set(key, value)
-        except Exception as error:
-            if not isinstance(storage_error(error), StorageFull):
-                raise
-            self._pack_records(units - self._checkpoint_units)
-            self._set(key, value)
-        self.used += units - self._checkpoint_units
-        self._checkpoint_units = units
-
-    def _pack_records(self, wanted: int) -> None:
-        """Pack records until `wanted` code units are free, or all records are packed."""
-        for sequence in range(self._first, self._last + 1):
-            if wanted <= 0:
-                return
-            key = self._prefix + record_name(sequence)
-            value = self._get(key)
-            record = decode_record(key, value)
-            gain = len(record) - packed_units(len(record))
-            if gain > 0 and not is_packed(value):
-                self._set(key, pack(record))
-                self.used -= gain
-                self._packed_units += packed_units(len(record))
-                wanted -= gain
-
-    def _remove_replaced(self) -> None:
-        """Remove the records that the checkpoint replaced. If it fails, the next write fails."""
-        try:
-            self._records.remove(self._first, self._last)
-        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._error = storage_error(error)
-        self._first = self._last + 1
-        self._packed_units = 0
-        self.used = len(self._owner_key) + len(self._token) + self._checkpoint_units
-
-    def _altered(self) -> StorageError:
-        if isinstance(self._get(self._owner_key), str):
-            what = "Another window has opened this member's journal"
-            advice = "Use the other window, or close it and reload this one"
-        else:
-            what = "This member's journal was removed from the browser's storage"
-            advice = "Reload, and join again as a new member"
-        return StorageError(f"{what}, so this window has stopped writing. {advice}.")
-
-
-def _not_bytes(record: object) -> TypeError:
-    return TypeError(f"record must be bytes, not {type(record).__name__}")
-
-
-# --- writing and removing records ----------------------------------------------------------------
-
-BUFFER_SIZE: Final = 2**16
-"""The largest record that JavaScript reads directly from Python's memory. Few are larger."""
-
-_SCRIPT: Final = """
-(area, owner, token, stem, digits, memory) => {
-  let buffer = memory.getBuffer("u8");
-  const key = sequence => stem + String(sequence).padStart(digits, "0");
-  return {
-    append: (sequence, size) => {
-      if (area.getItem(owner) !== token) return false;
-      if (buffer.data.byteLength === 0) {  // Python's memory has grown and moved
-        buffer.release();
-        buffer = memory.getBuffer("u8");
-      }
-      let text = "";
-      for (let at = 0; at < size; at += 16384) {  // the number of arguments is limited
-        const part = buffer.data.subarray(at, Math.min(at + 16384, size));
-        text += String.fromCharCode.apply(null, part);
-      }
-      area.setItem(key(sequence), text);
-      return true;
-    },
-    remove: (first, last) => {
-      for (let sequence = first; sequence <= last; sequence++) area.removeItem(key(sequence));
-    },
-  };
-}
-"""
-
-
-class Records:
-    """One member's records. Errors from the area propagate.
-
-    :param token: the value that the owner key must have
-    """
-
-    def __init__(self, area: Area, prefix: str, token: str) -> None:
-        self._area = area
-        self._prefix = prefix
-        self._token = token
-
-    def append(self, sequence: int, record: bytes) -> bool:
-        """Store a record. Return False, storing nothing, if the owner key has changed."""
-        if self._area.getItem(self._prefix + OWNER) != self._token:
-            return False
-        self._area.setItem(self._prefix + record_name(sequence), record.decode("latin-1"))
-        return True
-
-    def remove(self, first: int, last: int) -> None:
-        """Remove the records from `first` to `last`."""
-        for sequence in range(first, last + 1):
-            self._area.removeItem(self._prefix + record_name(sequence))
-
-
-class PageRecords(Records):
-    """`Records` implemented in JavaScript, for a real page.
-
-    A call from Python costs more than the work itself, and Pyodide converts strings character by
-    character, so Python puts the record into a buffer that JavaScript reads. In Chromium, this cuts
-    the time to write a 200-byte record from 10 microseconds to 7, and to remove one from 10 to 5.
-    """
-
-    def __init__(self, area: Area, prefix: str, token: str) -> None:
-        from pyodide.code import run_js  # noqa: PLC0415  exists only inside Pyodide
+        import js  # noqa: PLC0415  exists only inside Pyodide
         from pyodide.ffi import create_proxy  # noqa: PLC0415  likewise
 
-        super().__init__(area, prefix, token)
-        memory = bytearray(BUFFER_SIZE)
-        self._memory = memoryview(memory)
-        names = (prefix + OWNER, token, prefix + RECORD)
-        functions: Any = run_js(_SCRIPT)(area, *names, DIGITS, create_proxy(memory))
-        # Looking up a method of a JavaScript object costs more than calling it.
-        self._append, self._remove = functions.append, functions.remove
+        area, browser = local_area(), indexeddb.this_browser()
+        # The lock is named after the cluster, or two tabs could each create a member.
+        try:
+            lock = await stored_clusters.lock_member(app, cluster_name, cluster_name)
+        except StorageInUse:
+            await asyncio.sleep(0.5)  # The browser frees a released lock asynchronously.
+            lock = await stored_clusters.lock_member(app, cluster_name, cluster_name)
+        with ExitStack() as cleanup:
+            cleanup.callback(lock.release)
+            member = await stored_clusters.find_member(area, browser, app, cluster_name)
+            storage = cls(area, browser, app, cluster_name, member or secrets.token_hex(8))
+            for _ in range(2):  # Firefox may abort the first listener of a closing tab.
+                listener = create_proxy(lambda _event: storage.stop())
+                js.addEventListener("pagehide", listener)
+                cleanup.callback(listener.destroy)
+                cleanup.callback(js.removeEventListener, "pagehide", listener)
+            storage._cleanup = cleanup.pop_all()
+        return storage
 
-    def append(self, sequence: int, record: bytes) -> bool:
-        size = len(record)
-        if size > BUFFER_SIZE:
-            return super().append(sequence, record)
-        self._memory[:size] = record
-        stored: bool = self._append(sequence, size)
-        return stored
+    @property
+    def used(self) -> int:
+        """Code units of local storage that the journal takes."""
+        return self._journal.used
 
-    def remove(self, first: int, last: int) -> None:
-        self._remove(first, last)
+    async def load(self) -> Journal:
+        """Read the journal and start a new incarnation.
+
+        :raises StorageError: the data is damaged, or cannot be read
+        """
+        stored = await self._synced.load()
+        stored_clusters.remove_orphans(self._area, self._app, self._cluster_name)
+        if not stored.incarnation and self.node_id in (
+            stored_clusters.clusters(self._area, self._app).get(self._cluster_name, ())
+        ):
+            raise JournalDamaged(
+                "This member's votes are missing from IndexedDB, so it could vote twice. Clear "
+                "this cluster's storage here and join again as a new member."
+            )
+        found = await self._journal.load()
+        error = self._journal.error  # a full storage can be loaded
+        # The first record of a journal is synced. Without one, nothing was ever acknowledged.
+        self._unclean = stored.record is not None and stored.incarnation not in _marked(
+            found.shutdown_marker
+        )
+        incarnation = stored.incarnation + 1 + secrets.randbelow(_MAX_STEP)
+        self._incarnations = stored.incarnation, incarnation
+        try:
+            await self._synced.start_incarnation(incarnation)
+        except BaseException:
+            self._shut_down()
+            raise
+        if self._journal.error is not None and self._journal.error is not error:
+            raise self._journal.error  # stopped or lost meanwhile
+        self._incarnations = (incarnation,)
+        return Journal(
+            found.records,
+            found.checkpoint,
+            unclean_shutdown=self._unclean,
+            last_synced=stored.record,
+        )
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        """Store a record after all others.
+
+        `done(None)` means that it survives a crash of the page; a synced record also survives a
+        crash of the browser. `done` is called before this returns, unless a synced record is on its
+        way to the disk.
+        """
+        if sync or self._waiting:
+            self._enqueue(_Kind.SYNCED if sync else _Kind.RECORD, record, done)
+        else:
+            self._journal.append(record, done)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        """Replace all stored records by one; `done` as in `append`.
+
+        Anything that must survive a browser crash must already be in a synced record.
+        """
+        if self._waiting:
+            self._enqueue(_Kind.CHECKPOINT, record, done)
+        else:
+            self._journal.checkpoint(record, done)
+
+    def free_space(self) -> int:
+        """Bytes of records that still fit, roughly."""
+        return self._journal.free_space()
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        """Whether a checkpoint of `size` bytes is certain to fit."""
+        return self._journal.can_store_checkpoint(size)
+
+    def stop(self) -> None:
+        """Mark a clean shutdown and reject all later writes. Call this when the page is closing.
+
+        A closing page cannot wait for the disk, so writes that are waiting for it are discarded.
+        They were never acknowledged.
+        """
+        self._waiting.clear()
+        self._shut_down()
+
+    async def close(self) -> None:
+        """Complete all writes, mark a clean shutdown and close the storage; idempotent."""
+        if self._waiting:
+            self._idle = self._idle or asyncio.Event()
+            await self._idle.wait()
+        self._shut_down()
+        await self._journal.close()
+        await self._synced.close()
+        self._cleanup.close()
+
+    def _shut_down(self, error: Exception | None = None) -> None:
+        """Reject all later writes, and write the marker if the shutdown is clean.
+
+        :param error: why nothing can be synced any more. The shutdown is then unclean, because the
+            disk may have a record that the journal lacks. A `load` has synced no record yet
+        """
+        is_loading = len(self._incarnations) > 1
+        is_clean = not self._unclean and (error is None or is_loading)
+        marker = "start " + " or ".join(map(str, self._incarnations))
+        self._journal.shut_down(marker if is_clean else None, error)
+
+    def _enqueue(self, kind: _Kind, record: bytes, done: Done) -> None:
+        if self._journal.error is not None:
+            done(self._journal.error)
+            return
+        self._waiting.append(_Write(kind, record, done))
+        self._sync_next()
+
+    def _sync_next(self) -> None:
+        """Send the first waiting record, a synced one, to the disk."""
+        if self._waiting and not self._syncing:
+            self._syncing = True
+            self._synced.put(self._waiting[0].record, self._on_synced)
+
+    def _on_synced(self, error: Exception | None) -> None:
+        if error is not None:
+            self._syncing = False
+            self._fail(error)
+            return
+        first = True
+        # `_syncing` stays true in this loop, because a `done` may append. The first queued write
+        # might then not be a synced record, and must not replace the one on disk.
+        while self._waiting and (first or self._waiting[0].kind is not _Kind.SYNCED):
+            first = False
+            call_each((self._write,), self._waiting.popleft())
+        self._syncing = False
+        self._sync_next()
+        if self._idle is not None and not self._waiting:
+            self._idle.set()
+
+    def _write(self, write: _Write) -> None:
+        if write.kind is _Kind.CHECKPOINT:
+            self._journal.checkpoint(write.record, write.done)
+            return
+        if write.kind is _Kind.SYNCED and self._journal.error is None:
+            self._unclean = False
+        self._journal.append(write.record, write.done)
+
+    def _fail(self, error: Exception) -> None:
+        """Reject all writes, because nothing can be synced any more."""
+        self._shut_down(error)
+        refused, self._waiting = self._waiting, deque()
+        call_each([write.done for write in refused], error)
+        if self._idle is not None:
+            self._idle.set()
+
+    def _on_lost(self, error: StorageError) -> None:
+        self._fail(error)
+        if self._lost is not None:
+            self._lost(error)
 
 
-def records_of(area: Area, prefix: str, token: str) -> Records:
-    """Return the faster `PageRecords` if the area is a JavaScript object."""
-    kind = PageRecords if hasattr(area, "object_keys") else Records
-    return kind(area, prefix, token)
+def _marked(marker: str | None) -> list[int]:
+    """The incarnations in the marker: one of them was the last, and had a clean shutdown."""
+    return [int(word) for word in (marker or "").split() if word.isdecimal()]

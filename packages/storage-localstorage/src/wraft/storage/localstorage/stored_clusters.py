@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from wraft.core import StorageError, StorageInUse
-from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix, only_member
+from wraft.storage import indexeddb
+from wraft.storage.indexeddb import Browser, app_prefix, cluster_prefix, journal_prefix, only_member
 from wraft.storage.localstorage.area import QUOTA, Area, code_units, keys_under
 from wraft.storage.localstorage.journal import CHECKPOINT, OWNER, record_name, sequence_of
 
@@ -40,24 +41,28 @@ def units_at(area: Area, key: str) -> int:
     return code_units(key) + (code_units(value) if isinstance(value, str) else 0)
 
 
-def find_member(area: Area, app: str, cluster_name: str) -> str | None:
+async def find_member(area: Area, browser: Browser, app: str, cluster_name: str) -> str | None:
     """Return the id of the member that this browser stores for a cluster, or None.
-
-    A member that has stored nothing does not count, nor do orphaned records (`remove_orphans`).
 
     :raises JournalDamaged: there are several
     """
-    found = _members(keys_under(area, cluster_prefix(app, cluster_name)))
-    return only_member(app, found.get(cluster_name, ()))
+    # A crash may have lost the whole journal, and left only the synced record.
+    synced = (await indexeddb.clusters(browser, app, indexeddb.SYNCED)).get(cluster_name, ())
+    return only_member(app, sorted({*synced, *clusters(area, app).get(cluster_name, ())}))
 
 
 def clusters(area: Area, app: str) -> dict[str, tuple[str, ...]]:
-    """Return the members with a journal, by cluster, both sorted."""
-    return _members(keys_under(area, app_prefix(app)))
+    """Return the members with a journal, by cluster, both sorted. Empty journals do not count."""
+    found: dict[str, list[str]] = {}
+    for prefix, names in sorted(_journals(keys_under(area, app_prefix(app))).items()):
+        if names != {OWNER} and not _are_orphans(names):
+            _, _, cluster_name, member, _ = prefix.split("/")
+            found.setdefault(cluster_name, []).append(member)
+    return {cluster_name: tuple(members) for cluster_name, members in found.items()}
 
 
 def clear(area: Area, app: str, cluster_name: str) -> None:
-    """Remove everything that is stored for a cluster.
+    """Remove a cluster's journals. Afterwards, remove its votes with `indexeddb.clear`.
 
     A running member notices at its next write. If a crash interrupts the removal, what is left
     fails to load (`JournalDamaged`) and can be cleared again.
@@ -85,15 +90,6 @@ def remove_orphans(area: Area, app: str, cluster_name: str) -> int:
     for key in orphans:
         area.removeItem(key)
     return len(orphans)
-
-
-def _members(keys: Iterable[str]) -> dict[str, tuple[str, ...]]:
-    found: dict[str, list[str]] = {}
-    for prefix, names in sorted(_journals(keys).items()):
-        if names != {OWNER} and not _are_orphans(names):
-            _, _, cluster_name, member, _ = prefix.split("/")
-            found.setdefault(cluster_name, []).append(member)
-    return {cluster_name: tuple(members) for cluster_name, members in found.items()}
 
 
 def _journals(keys: Iterable[str]) -> dict[str, set[str]]:

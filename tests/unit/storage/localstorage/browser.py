@@ -1,15 +1,13 @@
-"""A fake browser for the tests of `BrowserStorage`."""
+"""A fake browser for the tests of `LocalStorage`."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
 from wraft.core import StorageError
-from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
-from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage import LocalStorage
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.storage.browser_storage import BrowserStorage
 
 NAMES = ("todo", "0123456789abcdef", "00000000000000aa")
 
@@ -22,14 +20,10 @@ class FakeBrowser:
         self.databases = FakeIndexedDb()
         self.page = FakePage(self.databases)
 
-    def open_page(self, on_lost: Callable[[StorageError], None] | None = None) -> BrowserStorage:
+    def open_page(self, on_lost: Callable[[StorageError], None] | None = None) -> LocalStorage:
         """Return the storage of a new page. It is not loaded."""
         self.page = FakePage(self.databases)
-        return BrowserStorage(
-            LocalStorage(self.area, journal_prefix(*NAMES)),
-            lambda lost: SyncedRecordStore(self.page.browser, synced_name(*NAMES), on_lost=lost),
-            on_lost=on_lost,
-        )
+        return LocalStorage(self.area, self.page.browser, *NAMES, on_lost=on_lost)
 
     def crash(self, area: dict[str, str] | None = None) -> None:
         """Stop all writes to IndexedDB that are not on disk.

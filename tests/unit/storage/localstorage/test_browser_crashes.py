@@ -1,4 +1,4 @@
-"""Random histories of pages that use one `BrowserStorage`, with crashes and refused writes.
+"""Random histories of pages that use one `LocalStorage`, with crashes and refused writes.
 
 Each page checks what the one before has left: every acknowledged record is there, or the journal
 says that records may be missing. A synced record is never lost.
@@ -12,11 +12,10 @@ from random import Random
 import pytest
 
 from tests.unit.recorded_writes import RecordedWrites, Write
-from tests.unit.web.storage.browser import FakeBrowser
+from tests.unit.storage.localstorage.browser import FakeBrowser
 from wraft.core import Journal
 from wraft.storage.indexeddb.fake import FakeJsError
-from wraft.storage.localstorage import QUOTA
-from wraft.web.storage.browser_storage import BrowserStorage
+from wraft.storage.localstorage import QUOTA, LocalStorage
 
 HISTORIES, PARTS = 200, 4
 
@@ -120,7 +119,7 @@ class History:
             for _ in range(random.randint(1, 6)):
                 await asyncio.sleep(0)
 
-    async def end(self, page: Page, storage: BrowserStorage, on_disk: list[dict[str, str]]) -> None:
+    async def end(self, page: Page, storage: LocalStorage, on_disk: list[dict[str, str]]) -> None:
         page.is_closing = True
         match self.random.choice(["close", "stop", "page crash", "browser crash", "browser crash"]):
             case "close":

@@ -1,4 +1,4 @@
-"""`BrowserStorage` keeps synced records, and detects the loss of all others."""
+"""`LocalStorage` keeps synced records, and detects the loss of all others."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ from functools import partial
 
 import pytest
 
-from tests.unit.web.storage.browser import NAMES, FakeBrowser
+from tests.unit.storage.localstorage.browser import NAMES, FakeBrowser
 from tests.waiting import eventually
 from wraft.core import Journal, StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage import LocalStorage
 from wraft.testing.conformance.waiting import turns
-from wraft.web.storage.browser_storage import BrowserStorage
 
 
 class Member(FakeBrowser):
@@ -25,7 +25,7 @@ class Member(FakeBrowser):
         self.losses: list[Exception] = []
         self.results: dict[bytes, Exception | None] = {}
         """The result of each record, in the order of the calls of `done`."""
-        self.storage: BrowserStorage
+        self.storage: LocalStorage
 
     async def load(self) -> Journal:
         self.storage = self.open_page(self.losses.append)
