@@ -90,7 +90,7 @@ def _build(options: argparse.Namespace) -> None:
 def _bundle(options: argparse.Namespace) -> None:
     from wraft.web.builder.site import bundle  # noqa: PLC0415  (it needs an extra)
 
-    bundle(options.out, _say)
+    bundle(options.packages, options.out, _say)
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -114,6 +114,9 @@ def _parser() -> argparse.ArgumentParser:
     )
     bundle = commands.add_parser(
         "bundle", help="bundle WRaft for your own Pyodide or PyScript page"
+    )
+    bundle.add_argument(
+        "packages", nargs="*", default=["wraft-web"], metavar="PACKAGE", help="(default: wraft-web)"
     )
     bundle.add_argument(
         "--out", type=Path, default=Path("wraft.zip"), help="the output file (default: %(default)s)"

@@ -351,8 +351,8 @@ _GUEST_FILES: Final = ("guest.css", "member.css", "shell.css", "ticker.js", "vie
 """The files that `wraft.web.shell.guest` reads."""
 
 
-def bundle(out: Path, say: Say) -> None:
-    """Write WRaft as one zip file, with a lock file for its third-party packages next to it.
+def bundle(packages: Sequence[str], out: Path, say: Say) -> None:
+    """Write packages and their dependencies as one zip file, with a lock file next to it.
 
     With wheels, an installer would look up their dependencies in an index, where someone else may
     own our names. Pyodide and PyScript can unpack a zip file without an installer.
@@ -365,11 +365,13 @@ def bundle(out: Path, say: Say) -> None:
     cache = default_cache(root)
     with open_pyodide(root, cache, say) as pyodide:
         lock = out.with_name(f"{out.name}.lock")
-        wheels = Wheelhouse(pyodide, sources(root)).collect({lock: ["wraft-web"]})
-        static = {name: static_part(name) for name in _GUEST_FILES}
-        preact = npm_package("preact", root, cache, say)
-        static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
-        static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
+        wheels = Wheelhouse(pyodide, sources(root)).collect({lock: packages})
+        static = {}
+        if any(wheel.name.startswith("wraft_web-") for wheel in wheels):
+            static = {name: static_part(name) for name in _GUEST_FILES}
+            preact = npm_package("preact", root, cache, say)
+            static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
+            static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
         more = {f"wraft/web/static/{name}": content for name, content in static.items()}
         size = out.write_bytes(unpackable(pyodide, wheels, more))
     say(f"{out.name} has {size / 1e6:.1f} MB. It needs Pyodide {pyodide.version.split('.')[0]}.")

@@ -1,0 +1,44 @@
+"""A counter that browser windows replicate, without wraft-web."""
+
+import asyncio
+
+from js import document, location, window
+from msgspec import Struct
+
+from wraft.core import Node
+from wraft.storage.localstorage import LocalStorage
+from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
+from wraft.transport.webrtc.browser.transport import BrowserTransport
+
+
+class Counter(Struct):
+    """The replicated state."""
+
+    value: int = 0
+
+    def apply(self, amount: int) -> None:
+        self.value += amount
+
+
+async def main() -> None:
+    """Join the cluster whose key is in the URL, or bootstrap a new one."""
+    is_new = not location.hash
+    key = location.hash = new_key(Durability.BROWSER) if is_new else location.hash[1:]
+    storage = await LocalStorage.open("counter", cluster_name(key))
+    node_id = storage.node_id
+    transport = BrowserTransport("ws://localhost:8000/v1", key)
+    window.onpagehide = lambda _: transport.leave()
+    node = Node(Counter(), node_id=node_id, storage=storage, transport=transport, bootstrap=is_new)
+    button, output, line = document.querySelectorAll("button, output, p")
+
+    def draw(*_: object) -> None:
+        status = node.status()
+        output.value, button.disabled = node.state.value, status.leader is None
+        line.textContent = status.error or f"{status.role}, voters: {len(status.voters)}"
+
+    async with node:
+        node.observe_state(draw)
+        node.observe_status(draw)
+        button.onclick = lambda _: asyncio.ensure_future(node.propose(1))
+        draw()
+        await asyncio.Event().wait()
