@@ -33,7 +33,6 @@ def port(tmp_path_factory: pytest.TempPathFactory, introducer: IntroducerProcess
         yield port
 
 
-@pytest.mark.both
 def test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot(
     context: BrowserContext, own_browser: KillableBrowser, port: int
 ) -> None:
