@@ -139,6 +139,20 @@ async def test_only_needed_peers_are_connected(start: StartMember) -> None:
     await eventually(lambda: two.node_id in three.peers, "one of them needs the other again")
 
 
+async def test_a_new_member_dials_without_waiting_to_be_needed(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.transport.tcp.mesh._ALONE_TIMEOUT", 3600)
+    one = await start(1)
+    new = Member(2, join=one.address)
+    new.transport.choose_peers(frozenset(), accept_others=True)
+    await new.start()
+    try:
+        await connected(one, new)
+    finally:
+        await new.transport.stop()
+
+
 async def test_an_address_in_use_is_named(start: StartMember) -> None:
     one = await start(1)
     with pytest.raises(OSError, match=f"cannot listen on {one.address}: the address is in use"):

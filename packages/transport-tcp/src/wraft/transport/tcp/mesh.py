@@ -184,7 +184,7 @@ class Mesh:
                 for address in self.book.addresses_of(peer):
                     if not dialer.has_found_others(address):
                         wanted[address] = delay
-        if self._interest.needs_all(now, connected):
+        if self._interest.needs_all(now, connected) or not connected:
             for address in self._join:
                 if not dialer.has_reached_all(address):
                     wanted[address] = 0.0
