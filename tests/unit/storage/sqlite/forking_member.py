@@ -11,6 +11,7 @@ import asyncio
 import os
 import signal
 import sys
+import warnings
 
 from wraft.storage.sqlite import SqliteStorage
 
@@ -29,6 +30,8 @@ def main() -> None:
     storage = SqliteStorage(path, cluster_name=CLUSTER)
     if state == "loaded":
         asyncio.run(write(storage))
+    # Forking beside the storage's thread is what this tests. Python 3.12 and newer warn about it.
+    warnings.filterwarnings("ignore", "This process .* is multi-threaded")
     if os.fork() == 0:
         if end == "killed":
             os.kill(os.getppid(), signal.SIGKILL)
