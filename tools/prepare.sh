@@ -96,7 +96,7 @@ PYTHON
 # Only some tests need Firefox and WebKit, and not every system has them, so a failure is no error.
 firefox() {
     [ "$(uname -s)" = Linux ] || return 0
-    have firefox-esr || install_debian firefox-esr ||
+    have firefox-esr || have firefox || install_debian firefox-esr ||
         say "Tests in a stock Firefox are skipped: firefox-esr is missing"
 }
 
@@ -114,7 +114,7 @@ browser() {
 
 chromium_and_xvfb() {
     local missing=()
-    have chromium || missing+=(chromium)
+    have chromium || have chromium-browser || have google-chrome || missing+=(chromium)
     if [ "$(uname -s)" = Linux ]; then
         have Xvfb || missing+=(xvfb)
         have xauth || missing+=(xauth)

@@ -20,7 +20,7 @@ class BrowserMissing(Exception):
 
 def installed(playwright: Playwright) -> list[str]:
     """Return the browsers to measure by default: Chromium, and Firefox if it is installed."""
-    if FIREFOX.exists() or Path(playwright.firefox.executable_path).exists():
+    if FIREFOX or Path(playwright.firefox.executable_path).exists():
         return ["chromium", "firefox"]
     return ["chromium"]
 

@@ -35,8 +35,8 @@ def browser_options(browser: str, **preferences: Any) -> dict[str, Any]:
     """
     options = launch_options(browser)
     if browser == "firefox":
-        if not FIREFOX.exists():
-            pytest.skip(f"{FIREFOX} is not installed: run `make browser`")
+        if not FIREFOX:
+            pytest.skip("Firefox is not on PATH: run `make browser`")
         options["executable_path"] = str(START_FIREFOX)
         options["firefox_user_prefs"] = {**MOUSE, **preferences}
     return options

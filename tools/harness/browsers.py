@@ -1,4 +1,4 @@
-"""The browsers that tests and benchmarks drive: Debian's if installed, else Playwright's own.
+"""The browsers that tests and benchmarks drive: those on PATH, else Playwright's own.
 
 Playwright starts most of them, with `launch_options`. It keeps all pages of such a browser active.
 A `ChromiumProcess` is a Chromium as users run it: it throttles hidden pages, and can be killed.
@@ -10,12 +10,13 @@ import os
 import subprocess
 import time
 from pathlib import Path
+from shutil import which
 from typing import Any
 
 from tools.harness.processes import kill_tree
 
-CHROMIUM = Path("/usr/bin/chromium")
-FIREFOX = Path("/usr/bin/firefox-esr")
+CHROMIUM = which("chromium") or which("chromium-browser") or which("google-chrome")
+FIREFOX = which("firefox-esr") or which("firefox")
 CHROMIUM_ARGUMENTS = (
     "--no-sandbox",
     "--disable-gpu",
@@ -34,8 +35,8 @@ def launch_options(browser: str) -> dict[str, Any]:
     """Return the options of Playwright's `launch` for "chromium" or "firefox"."""
     executable = FIREFOX if browser == "firefox" else CHROMIUM
     options: dict[str, Any] = {"args": [*CHROMIUM_ARGUMENTS]} if browser == "chromium" else {}
-    if executable.exists():
-        options["executable_path"] = str(executable)
+    if executable:
+        options["executable_path"] = executable
         if browser == "firefox":
             # WebDriver BiDi drives a stock Firefox; Playwright's own Firefox has another protocol.
             options["channel"] = "moz-firefox"
@@ -48,7 +49,7 @@ class ChromiumProcess:
     Connect to it with `playwright.chromium.connect_over_cdp(endpoint, no_defaults=True)`.
 
     :param profile: the folder of its profile, which is created if missing
-    :param executable: the one to use if Debian's Chromium is not installed
+    :param executable: the one to use if no Chromium is on PATH
     :param display: the X display of its windows; None starts it headless
     """
 
@@ -59,7 +60,7 @@ class ChromiumProcess:
         self._port_file.unlink(missing_ok=True)
         self._process = subprocess.Popen(
             [
-                CHROMIUM if CHROMIUM.exists() else executable,
+                CHROMIUM or executable,
                 *CHROMIUM_ARGUMENTS,
                 *arguments,
                 *(() if display else ("--headless=new",)),

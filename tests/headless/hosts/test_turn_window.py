@@ -29,8 +29,8 @@ async def separated(
     directory: Path, secret: str, browser_name: str
 ) -> AsyncIterator[tuple[Window, Cluster]]:
     """Start a window and a native member. Their introducer has this TURN secret."""
-    if not EXECUTABLES[browser_name].exists():
-        pytest.skip(f"there is no {EXECUTABLES[browser_name]}: `make browser` installs it")
+    if not EXECUTABLES[browser_name]:
+        pytest.skip(f"{browser_name} is not on PATH: `make browser` installs it")
     site = directory / "site"
     site.mkdir()
     link_files(build_all(), site)
