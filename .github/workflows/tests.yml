@@ -15,10 +15,14 @@ jobs:
       fail-fast: false
       matrix:
         target: [test, test-integration]
+        image: ["debian:12"] # Python 3.11
+        include:
+          - { target: test, image: "debian:13" } # Python 3.13
+          - { target: test, image: "python:3.14-trixie" }
     timeout-minutes: 30
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: ${{ matrix.image }}
       options: --privileged --init # Tests create network namespaces and mount small disks.
     env:
       HOME: /root # Firefox refuses the one that belongs to another user.

@@ -22,7 +22,7 @@ runs:
     - if: failure() || cancelled()
       uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
       with:
-        name: failures-${{ inputs.target }}
+        name: failures-${{ inputs.target }}-${{ strategy.job-index }}
         path: |
           build/output.txt
           build/failures.txt
