@@ -398,11 +398,13 @@ def test_the_builder_imports_a_new_app_in_another_process(tmp_path: Path) -> Non
     state, page = (app.folder / f"src/groceries/{name}.py" for name in ("state", "page"))
     page.write_text(page.read_text() + "import js")
     assert empty_view(app, said.append) == ""
-    assert "drawn in advance (ModuleNotFoundError: No module named 'js')" in said.pop()
+    assert said == []
     state.write_text(state.read_text().replace("last", "latest"))
     with pytest.raises(BuildError, match="Items has no field `last`"):
         release_app(app, said.append)
     page.write_text("1 / 0")
+    assert empty_view(app, said.append) == ""
+    assert "drawn in advance (ZeroDivisionError" in said.pop()
     with pytest.raises(BuildError, match=r"(?s)cannot be released.*page.py.*ZeroDivisionError"):
         release_app(app, said.append)
 

@@ -20,6 +20,7 @@ from wraft.web.builder.releases import make_release
 from wraft.web.html import Element, Node
 
 _VOID: Final = frozenset({"area", "br", "col", "hr", "img", "input", "source", "track", "wbr"})
+_NEEDS_A_BROWSER: Final = ("No module named 'js'", "No module named 'pyodide'")
 
 
 def release_app(app: App, say: Say) -> None:
@@ -37,8 +38,8 @@ def release_app(app: App, say: Say) -> None:
 def empty_view(app: App, say: Say) -> str:
     """Return the HTML of an empty state, which `static/last_view.js` shows until Python runs."""
     process = _run("draw", app)
-    if process.returncode:
-        reason = process.stderr.strip().rpartition("\n")[2]
+    reason = process.stderr.strip().rpartition("\n")[2]
+    if process.returncode and not reason.endswith(_NEEDS_A_BROWSER):
         say(
             f"note: {app.name} will show a progress bar until Python runs, because its view "
             f"cannot be drawn in advance ({reason})"
