@@ -15,6 +15,7 @@ CONFIGURATION = """
 [pytest]
 anyio_mode = auto
 filterwarnings = error
+asyncio_default_fixture_loop_scope = function
 """
 CONFTEST = """
 import asyncio
@@ -48,13 +49,13 @@ async def test_has_two_clusters(raft_cluster):
 """
 
 
-def run_pytest(directory: Path, **files: str) -> tuple[dict[str, int], str]:
+def run_pytest(directory: Path, *options: str, **files: str) -> tuple[dict[str, int], str]:
     """Run these test files. Return the number of tests for each outcome, and the output."""
     (directory / "pytest.ini").write_text(CONFIGURATION)
     for name, text in files.items():
         (directory / f"{name}.py").write_text(text)
     process = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", str(directory)],
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", *options],
         check=False,
         capture_output=True,
         text=True,
@@ -66,10 +67,13 @@ def run_pytest(directory: Path, **files: str) -> tuple[dict[str, int], str]:
 
 
 @pytest.mark.slow
-def test_the_example_of_the_readme_passes(tmp_path: Path) -> None:
+@pytest.mark.parametrize("mode", ["strict", "auto"])
+def test_the_example_of_the_readme_passes_beside_pytest_asyncio(tmp_path: Path, mode: str) -> None:
     examples = blocks(ROOT / "packages/raft-node/README.md", "python")
     (example,) = [code for code in examples if "raft_cluster" in code]
-    outcomes, output = run_pytest(tmp_path, test_example=example)
+    # In this order and in auto mode, anyio runs the fixture but pytest-asyncio runs the test.
+    options = f"-p asyncio -p anyio --asyncio-mode={mode} -o anyio_mode=strict".split()
+    outcomes, output = run_pytest(tmp_path, *options, test_example=example)
     assert outcomes == {"passed": 1}, output
 
 

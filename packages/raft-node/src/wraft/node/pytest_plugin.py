@@ -20,7 +20,9 @@ if TYPE_CHECKING:
 
 
 @pytest.fixture
-async def raft_cluster(tmp_path: Path) -> AsyncIterator[MakeCluster]:
+async def raft_cluster(
+    tmp_path: Path, request: pytest.FixtureRequest
+) -> AsyncIterator[MakeCluster]:
     """Return a function that starts a cluster and waits until it is complete.
 
         cluster = await raft_cluster(size=3, state=MyState)
@@ -46,4 +48,13 @@ async def raft_cluster(tmp_path: Path) -> AsyncIterator[MakeCluster]:
             cluster = LocalCluster(state, directory=directory, size=size, **options)
             return await stack.enter_async_context(cluster)
 
+        if request.node.get_closest_marker("asyncio") and "anyio_backend" in request.fixturenames:
+            # pytest-asyncio runs the test, in a loop that may close before anyio ends this fixture.
+            test = request.node.obj
+
+            async def run_and_stop(**arguments: Any) -> None:
+                async with stack:
+                    await test(**arguments)
+
+            request.node.obj = run_and_stop
         yield make
