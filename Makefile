@@ -1,7 +1,7 @@
 # Development tasks. Run `make` to list the targets. Each target installs its own dependencies.
 
-SHELL := /bin/bash
-.SHELLFLAGS := -euo pipefail -c
+# The options are not in .SHELLFLAGS, because macOS's make 3.81 ignores it.
+SHELL := /bin/bash -euo pipefail
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
 
@@ -285,7 +285,7 @@ servers:
 
 .venv/packages-installed: .venv/lock-installed $(PROJECTS:%=%/pyproject.toml)
 	@echo "== Installing our own packages: $(notdir $(PROJECTS))"
-	@$(if $(PROJECTS),$(BIN)/pip install --quiet --no-deps --no-build-isolation $(PROJECTS:%=-e ./%))
+	@$(BIN)/uv pip install --python $(BIN)/python --quiet --no-deps --no-build-isolation $(PROJECTS:%=-e ./%)
 	@touch $@
 
 node_modules/.package-lock.json: package-lock.json package.json .npmrc

@@ -10,12 +10,13 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: astral-sh/setup-uv@v7
         with:
           python-version: "3.13"
-      - run: pip install --upgrade pip
+          activate-environment: true
       - name: Install
-        working-directory: wheels
-        run: pip install -c wraft-packages.txt "wraft[testing,webrtc]"
+        env:
+          WRAFT: https://example.org/wraft.git@main # Replace with WRaft's repository and a commit.
+        run: uv pip install "wraft[testing,webrtc] @ git+$WRAFT#subdirectory=packages/wraft"
       - name: Test
         run: pytest

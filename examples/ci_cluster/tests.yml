@@ -9,12 +9,14 @@ jobs:
       CLUSTER: localhost:7401,localhost:7402,localhost:7403
     steps:
       - uses: actions/checkout@v5
-      - uses: actions/setup-python@v6
+      - uses: astral-sh/setup-uv@v7
         with:
           python-version: "3.13"
-      - run: pip install --upgrade pip
-      - working-directory: wheels
-        run: pip install -c wraft-packages.txt wraft pytest
+          activate-environment: true
+      - name: Install
+        env:
+          WRAFT: https://example.org/wraft.git@main # Replace with WRaft's repository and a commit.
+        run: uv pip install "wraft @ git+$WRAFT#subdirectory=packages/wraft" pytest
       - name: Start a cluster
         run: |
           wraft new --out cluster.key

@@ -50,7 +50,7 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
         text=True,
         timeout=5 * TIMEOUT,
         cwd=cwd,
-        env=environment,
+        env={**environment, "PWD": str(cwd or Path.cwd())},
     )
     assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
     return done.stdout
@@ -64,10 +64,12 @@ class Installer(NamedTuple):
     downloads: Path
 
     def install(self, folder: Path, *packages: str) -> Environment:
-        """Install packages from the archives alone. What others made was downloaded before."""
+        """Install our archives by name, or our folders. Other packages were downloaded before."""
         run(self.python, "-m", "venv", "--without-pip", folder)
         pip = (*_PIP, "--python", folder / "bin/python")
-        options = ("--no-compile", "--no-index", "--find-links", self.downloads, "-c", CONSTRAINTS)
+        options = ["--no-compile", "--no-index", f"--find-links={self.downloads}"]
+        if not Path(packages[0]).is_absolute():
+            options += ["-c", CONSTRAINTS]
         run(self.pip / "bin/python", *pip, "install", *options, *packages, cwd=OUT)
         run(self.pip / "bin/python", *pip, "check", cwd=folder)
         return Environment(folder)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import shutil
 import sysconfig
@@ -53,8 +54,11 @@ def would_install(line: str, folder: Path, index: Index, installer: Installer) -
     return {name: url for name, url in places.items() if name in NAMES}
 
 
-@pytest.mark.parametrize("source", ["folder", "archives"])
-@pytest.mark.parametrize("line", [line for line in install_commands() if "wraft" in line])
+@pytest.mark.parametrize(
+    "line, source",
+    [(line, "folder") for line in install_commands() if re.search("wraft|packages", line)]
+    + [(line, "archives") for line in install_commands() if " -c " in line],
+)
 def test_a_documented_command_takes_only_ours(
     line: str, source: str, archives: Path, index: Index, installer_for: Callable[[str], Installer]
 ) -> None:
@@ -63,7 +67,7 @@ def test_a_documented_command_takes_only_ours(
         line = line.replace(" wraft-todo", "")  # apps have no archives
     places = would_install(line, folder, index, installer_for(THIS))
     assert places
-    assert all(url.startswith("file:") for url in places.values()), places
+    assert all(url.startswith(folder.as_uri()) for url in places.values()), places
     assert NAMES.isdisjoint(index.asked)
 
 
@@ -75,9 +79,10 @@ def test_a_naive_command_takes_a_decoy(
     assert any(url.startswith(index.url) for url in places.values())
 
 
-def test_a_page_gets_only_ours(install: Install, index: Index, tmp_path: Path) -> None:
+@pytest.mark.parametrize("package", ["wraft-web[build]", f"{ROOT}/packages/raft-web[build]"], ids=["wheel", "folder"])
+def test_a_page_gets_only_ours(package: str, install: Install, index: Index, tmp_path: Path) -> None:
     """With installed wheels, outside of the repository, and with a lock that must be renewed."""
-    wraft = install("wraft-web[build]").folder / "bin/wraft"
+    wraft = install(package).folder / "bin/wraft"
     run(wraft, "web", "new", "tally", cwd=tmp_path)
     app = tmp_path / "tally"
     (app / "node_modules").symlink_to(ROOT / "node_modules")

@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -65,13 +66,15 @@ def test_raft_node_runs_members_in_programs_and_tests(install: Install) -> None:
     run(environment.folder / "bin/pytest", "-q", "-p", "no:cacheprovider", file, cwd=file.parent)
 
 
-def test_the_workflow_of_the_aiortc_example_installs_all_that_it_needs(install: Install) -> None:
-    example = ROOT / "examples/aiortc_cluster"
+def test_the_workflow_of_the_aiortc_example_installs_all_that_it_needs(tmp_path: Path) -> None:
+    """It installs the last commit, not the working tree."""
+    example, folder = ROOT / "examples/aiortc_cluster", tmp_path / ".venv"
     workflow = (example / "tests.yml").read_text()
-    (packages,) = re.findall(r"run: pip install -c wraft-packages.txt (.*)", workflow)
-    (test,) = re.findall(r"name: Test\n +run: (.*)", workflow)
-    assert packages in (example / "README.md").read_text()
-    folder = install(*shlex.split(packages)).folder
+    install, test = re.findall(r"^ +run: (.*)", workflow, re.MULTILINE)
+    assert install in (example / "README.md").read_text()
+    _, *arguments = shlex.split(install.replace("$WRAFT", ROOT.as_uri()))
+    run(sys.executable, "-m", "venv", "--without-pip", folder)
+    run(sys.executable, "-m", "uv", *arguments, "--python", folder, cwd=tmp_path)
     project = shutil.copytree(example, folder / "project")
     assert "1 passed" in run("env", f"PATH={folder / 'bin'}", *shlex.split(test), cwd=project)
 

@@ -64,27 +64,30 @@ def install_commands() -> list[str]:
     for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
         files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
         lines += [line for file in files for line in file.read_text().splitlines()]
-    found = (re.search(r"\bpip install [^`\\]+", line) for line in lines)
+    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines)
     return sorted({one[0].rstrip("', ") for one in found if one})
 
 
 @pytest.mark.parametrize("line", install_commands())
 def test_pip_is_told_where_our_packages_are(line: str) -> None:
     """tests/dist runs these commands with an index of decoys."""
+    for folder in re.findall(r"\./packages/[\w-]+", line):
+        assert ROOT / folder in OURS.values()
+        line = line.replace(folder, "")
     if re.search(r"raft|\./|\.whl|coordination|introducer", line):
         assert f" -c {CONSTRAINTS} " in line
 
 
 @each_document
-def test_no_document_offers_a_folder_to_install(document: Path) -> None:
+def test_no_document_offers_the_folder_of_an_app_to_install(document: Path) -> None:
     """pip would ask an index for the packages of ours that the folder needs."""
-    assert re.findall(r"(?<![\w.])\./(?:packages|apps|examples)/\S*", document.read_text()) == []
+    assert re.findall(r"(?<![\w.])\./(?:apps|examples)/\S*", document.read_text()) == []
 
 
 def test_the_constraints_name_the_folder_of_each_package() -> None:
     lines = (ROOT / CONSTRAINTS).read_text().splitlines()
     assert {line for line in lines if not line.startswith("#")} == {
-        f"{name} @ file:{folder.relative_to(ROOT)}" for name, folder in OURS.items()
+        f"{name} @ file://${{PWD}}/{folder.relative_to(ROOT)}" for name, folder in OURS.items()
     }
 
 

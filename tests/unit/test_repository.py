@@ -2,6 +2,8 @@
 
 import json
 import re
+import subprocess
+import sys
 import tomllib
 from functools import cache
 from pathlib import Path
@@ -99,6 +101,9 @@ def test_a_package_is_complete(project: Path) -> None:
     assert table["requires-python"] == ">=3.11"
     assert table["description"]
     assert pyproject["build-system"]["build-backend"] == "hatchling.build"
+    if project.parent.name == "packages" and re.search(r"'wraft-\S+~=", str(table)):
+        hooks = pyproject["tool"]["hatch"]["build"]["targets"]["wheel"].get("hooks")
+        assert hooks == {"custom": {"path": "../../tools/siblings.py"}}
     assert "ruff" not in pyproject.get("tool", {}), "the root's settings hold for all"
     assert len((project / "README.md").read_text().splitlines()) >= 3
     if table["name"] != "wraft":  # which has only dependencies
@@ -121,6 +126,20 @@ def test_the_check_runs_the_test_commands_of_the_readme() -> None:
     script = (ROOT / ".ci/run").read_text().splitlines()
     assert script[:2] == ["#!/usr/bin/env bash", "set -euo pipefail"]
     assert script[-2:] == ["make test", "make test-integration"]
+
+
+def test_a_recipe_stops_at_a_failure_even_if_make_ignores_shellflags() -> None:
+    command = ["make", "-f", "Makefile", "-f", "-", ".SHELLFLAGS=-c", "probe"]
+    rule = b"probe:\n\t@echo before; false | cat; echo after"
+    done = subprocess.run(command, input=rule, cwd=ROOT, capture_output=True, check=False)
+    assert done.returncode
+    assert b"before" in done.stdout
+
+
+def test_installing_the_root_says_what_to_do() -> None:
+    command = [sys.executable, "-m", "pip", "install", "--dry-run", "--no-index", "."]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
+    assert b"pip install ./packages/wraft" in done.stderr
 
 
 def test_make_looks_for_tests_in_browsers_where_they_are() -> None:

@@ -58,7 +58,8 @@ def _constraints() -> str:
     text = (ROOT / CONSTRAINTS).read_text()
     for wheel in OUT.glob("*.whl"):
         name = wheel.name.partition("-")[0].replace("_", "-")
-        text = re.sub(rf"^{name} @ .*", f"{name} @ file:{wheel.name}", text, flags=re.MULTILINE)
+        line = f"{name} @ file://${{PWD}}/{wheel.name}"
+        text = re.sub(rf"^{name} @ .*", line, text, flags=re.MULTILINE)
     return text
 
 

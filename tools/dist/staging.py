@@ -35,6 +35,8 @@ def stage(package: Path, into: Path, address: str) -> Path:
         shutil.copy(package / file, target)
     shutil.copy(ROOT / "LICENSE", staged / "LICENSE")
     pyproject = (package / "pyproject.toml").read_text(encoding="utf-8")
+    # Published packages require each other by version, not by folder.
+    pyproject = re.sub(r"hooks\.custom\.path = .*\n", "", pyproject)
     version = tomllib.loads(pyproject)["project"]["version"]
     if address:
         links = {
@@ -43,7 +45,8 @@ def stage(package: Path, into: Path, address: str) -> Path:
             "Issues": f"{address}/issues",
         }
         lines = "".join(f'{name} = "{url}"\n' for name, url in links.items())
-        (staged / "pyproject.toml").write_text(f"{pyproject}\n[project.urls]\n{lines}")
+        pyproject += f"\n[project.urls]\n{lines}"
+    (staged / "pyproject.toml").write_text(pyproject)
     readme = (package / "README.md").read_text(encoding="utf-8")
     folder = package.relative_to(ROOT).as_posix()
     (staged / "README.md").write_text(description(readme, folder, address, f"v{version}"))

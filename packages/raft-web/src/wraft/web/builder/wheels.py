@@ -306,9 +306,9 @@ def _store(place: Path, write: Callable[[Path], None]) -> None:
 
 
 def _files(found: Distribution) -> dict[str, bytes]:
-    """The files that an installed distribution had in its wheel, without commands."""
+    """The files of an installed distribution's wheel, without commands and siblings' paths."""
     return {
-        path.as_posix(): path.read_binary()
+        path.as_posix(): re.sub(rb"(-Dist: wraft-\S+) ?@ file:\S+", rb"\1", path.read_binary())
         for path in sorted(found.files or ())
         if not {"..", "__pycache__"} & set(path.parts)
         and not _OF_THE_INSTALLER.search(path.as_posix())
