@@ -166,7 +166,7 @@ def test_the_build_backend_may_compute_the_version(build: Build, make_app: MakeA
 def test_a_failed_build_is_reported_and_leaves_no_wheel(build: Build, make_app: MakeApp) -> None:
     folder = make_app(pyproject=ALONE.replace("[project]", '[project]\nreadme = "none.md"'))
     with pytest.raises(
-        BuildError, match=r"(?s)wheel of tiny .* cannot be built with hatchling.build:.*none"
+        BuildError, match=r"(?s)wheel of tiny .* cannot be built:.*none.md.*hatchling.build"
     ):
         build.collect("tiny", tiny=folder)
     assert list(build.pyodide.cache.rglob("tiny*.whl")) == []

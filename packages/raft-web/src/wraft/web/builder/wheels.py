@@ -15,7 +15,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import tomllib
 import zipfile
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from importlib.metadata import Distribution, distributions
@@ -336,29 +335,11 @@ def _packer(found: Distribution, files: Mapping[str, bytes]) -> Callable[[Path],
     return write
 
 
-_BUILD: Final = """
-import functools, importlib, sys
-module, _, path = sys.argv[1].partition(":")
-names = path.split(".") if path else ()
-backend = functools.reduce(getattr, names, importlib.import_module(module))
-backend.build_wheel(sys.argv[2])
-"""
-
-
 def _build_wheel(name: str, folder: Path, into: Path) -> None:
-    """Call the project's build backend (PEP 517) as it is installed here, without isolation."""
-    pyproject = tomllib.loads((folder / "pyproject.toml").read_text(encoding="utf-8"))
-    backend = pyproject.get("build-system", {}).get("build-backend", "setuptools.build_meta")
-    done = subprocess.run(  # noqa: S603  (Python, with the script above)
-        [sys.executable, "-c", _BUILD, backend, str(into)],
-        cwd=folder,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    """Call the project's build backend as it is installed here, without isolation."""
+    command = [find_uv_bin(), "build", "--wheel", "--no-build-isolation", "--no-config"]
+    command += ["--no-sources", f"--python={sys.executable}", f"--out-dir={into}", str(folder)]
+    done = subprocess.run(command, capture_output=True, encoding="utf-8", check=False)  # noqa: S603  (uv)
     if done.returncode != 0:
-        lines = done.stderr.strip().splitlines()
-        raise BuildError(
-            f"The wheel of {name} ({folder}) cannot be built with {backend}:\n  "
-            + "\n  ".join(lines[-3:])
-        )
+        output = "\n  ".join(done.stderr.strip().splitlines()[-8:])
+        raise BuildError(f"The wheel of {name} ({folder}) cannot be built:\n  {output}")
