@@ -8,8 +8,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack
-from itertools import count
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -21,7 +19,7 @@ if TYPE_CHECKING:
 
 @pytest.fixture
 async def raft_cluster(
-    tmp_path: Path, request: pytest.FixtureRequest
+    tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
 ) -> AsyncIterator[MakeCluster]:
     """Return a function that starts a cluster and waits until it is complete.
 
@@ -38,13 +36,12 @@ async def raft_cluster(
         asyncio.get_running_loop()
     except RuntimeError:  # anyio runs each test with trio too, if that is installed.
         pytest.skip('members need asyncio: define an anyio_backend fixture that returns "asyncio"')
-    numbers = count()
     async with AsyncExitStack() as stack:
 
         async def make(
             size: int = 3, state: Callable[[], State[Any, Any]] = KeyValue, **options: Any
         ) -> LocalCluster[Any, Any]:
-            directory = tmp_path / f"cluster-{next(numbers)}"
+            directory = tmp_path_factory.mktemp("cluster")
             cluster = LocalCluster(state, directory=directory, size=size, **options)
             return await stack.enter_async_context(cluster)
 
