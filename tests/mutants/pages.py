@@ -396,7 +396,14 @@ MUTANTS: tuple[Mutant, ...] = (
         "is_named = copy and (copy.state.is_closed or copy.keeper_id == keeper_id)",
     ),
     Mutant(
-        "a request can leave the folder of the site",
+        "a symbolic link can leave the folder of the site",
+        "test_only_the_public_files_of_the_site_are_sent",
+        "web/builder/serve.py",
+        "file.resolve().is_relative_to(folder.resolve())",
+        "file.is_relative_to(folder)",
+    ),
+    Mutant(
+        "a request can read a hidden file of the site",
         "test_only_the_public_files_of_the_site_are_sent",
         "web/builder/serve.py",
         "if _PUBLIC.fullmatch(name):",

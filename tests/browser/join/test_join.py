@@ -118,7 +118,8 @@ def test_a_pyscript_page_shares_a_poll(
 @pytest.fixture
 def guide(folder: Path, introducer: IntroducerProcess) -> Iterator[str]:
     """Follow the guide; give the address of its page. There `python` is its Pyodide."""
-    (folder / "node_modules").symlink_to(ROOT / "node_modules")
+    for package in "pyodide", "preact":
+        shutil.copytree(ROOT / "node_modules" / package, folder / "node_modules" / package)
     shutil.copy(EXAMPLE / "wraft.zip.lock", folder)  # Then it needs no index.
     for block in GUIDE:
         if saved := SAVE.search(block.before):

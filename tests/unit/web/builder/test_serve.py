@@ -168,7 +168,12 @@ def test_only_the_public_files_of_the_site_are_sent(port: int, site: Path) -> No
     secret = site.parent / "secret"
     for file in (secret, site / ".env"):
         file.write_text("secret")
+    (site / "parent").symlink_to(site.parent)
+    for name in "link", "index.html.gz", "static/index.html":
+        (site / name).symlink_to(secret)
+    assert ask(port, "/", **{"Accept-Encoding": "gzip"})[1] == b"this is index.html"
     for path in (
+        *("/link", "/parent/secret", "/static", "/%2eenv"),
         *("/../secret", "/%2e%2e/secret", "/todo/..%2f..%2fsecret", f"/{secret}", f"x{secret}"),
         *("/.env", "/static/", "/static/0123456789ab/missing", "/%00", "/" + "x" * 300, "/metrics"),
     ):

@@ -92,13 +92,13 @@ class Site:
         if path in self._files:
             return HTTPStatus.OK, headers, io.BytesIO(self._files[path])
         if _PUBLIC.fullmatch(name):
-            if os.path.isfile(file / "index.html"):  # noqa: PTH113  `Path` raises for long names
+            if _is_inside(self._folder, file / "index.html"):
                 location = f"./{quote(file.name)}/{mark}{quote(query, safe='%&=/')}"
                 return HTTPStatus.MOVED_PERMANENTLY, {"Location": location}, io.BytesIO()
             with suppress(FileNotFoundError):
-                if name == "/site.json" and self._hosts:
-                    return HTTPStatus.OK, headers, io.BytesIO(self._settings(file))
-                if os.path.isfile(file):  # noqa: PTH113
+                if _is_inside(self._folder, file):
+                    if name == "/site.json" and self._hosts:
+                        return HTTPStatus.OK, headers, io.BytesIO(self._settings(file))
                     return _open(file, request, headers, is_versioned=bool(_VERSIONED.search(name)))
         return HTTPStatus.NOT_FOUND, {"Content-Type": _TYPES[".txt"]}, io.BytesIO(b"Not found.\n")
 
@@ -107,6 +107,12 @@ class Site:
         if self._has_keeper and not settings.get("keepers"):
             settings["keepers"] = [KEEPER_PATH]
         return json.dumps(settings).encode()
+
+
+def _is_inside(folder: Path, file: Path) -> bool:
+    """Whether the file exists, and no symbolic link leads out of the folder."""
+    exists = os.path.isfile(file)  # noqa: PTH113  `Path` raises for long names
+    return exists and file.resolve().is_relative_to(folder.resolve())
 
 
 def _content_type(name: str) -> str:
@@ -122,7 +128,7 @@ def _open(
     for encoding, copy in (("br", Path(f"{file}.br")), ("gzip", Path(f"{file}.gz"))):
         if (
             re.search(rf"\b{encoding}\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", accepted)
-            and copy.is_file()
+            and _is_inside(file.parent, copy)
             and (is_versioned or copy.stat().st_mtime >= file.stat().st_mtime)  # else it was edited
         ):
             file, headers["Content-Encoding"] = copy, encoding
