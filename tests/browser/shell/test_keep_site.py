@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import json
+import re
 import shutil
 from pathlib import Path
 
@@ -13,7 +13,6 @@ from tests.browser.cluster.window import Window
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
-from wraft.web.builder.pages import service_worker
 
 pytestmark = pytest.mark.nightly
 
@@ -81,11 +80,12 @@ def test_a_site_that_does_not_fit_takes_no_space(
     assert page.evaluate("caches.keys()") == []
 
 
+@pytest.mark.parametrize("pattern", ["packages/*/library.bin", "counter/index.html"])
 def test_a_file_that_was_cut_off_is_not_kept(
-    browser_with_workers: BrowserContext, served: Site
+    browser_with_workers: BrowserContext, served: Site, pattern: str
 ) -> None:
-    file = next(served.folder.glob("packages/*/library.bin"))
-    path = f"/{file.relative_to(served.folder)}"
+    file = next(served.folder.glob(pattern))
+    path = f"/{file.relative_to(served.folder)}".removesuffix("index.html")
     with serve(served.folder) as site:
         site.add(path, file.read_bytes()[:1000])
         page = browser_with_workers.new_page()
@@ -95,19 +95,63 @@ def test_a_file_that_was_cut_off_is_not_kept(
 
 
 def publish(folder: Path, title: str) -> str:
-    """Write a service worker for a new version of the counter; return its page, not written yet."""
+    """Write a new version of the site, except for the counter's page, which is returned."""
     page = folder / "counter/index.html"
     text = page.read_text(encoding="utf-8").replace("<title>counter", f"<title>{title}")
-    text = text.replace('data-version="', 'data-version="2')
-    page.with_name("index.html.gz").unlink(missing_ok=True)
-    (folder / "sw.js.gz").unlink(missing_ok=True)
-    files = json.loads(
-        (folder / "sw.js").read_text(encoding="utf-8").partition("FILES = ")[2].partition(";")[0]
-    )
     version = text.partition('data-version="')[2].partition('"')[0]
-    worker = service_worker(version, {"counter/": text}, files, {})
-    (folder / "sw.js").write_text(worker, encoding="utf-8")
-    return text
+    for file in (folder / "sw.js", *folder.rglob("index.html")):
+        Path(f"{file}.gz").unlink(missing_ok=True)
+        if file != page:
+            file.write_text(file.read_text("utf-8").replace(version, version[::-1]), "utf-8")
+    return text.replace(version, version[::-1])
+
+
+def like_a_cdn(html: str) -> str:
+    """Inject a script, and minify the page."""
+    html = html.replace("</body>", "<script src=/favicon.ico></script>").replace("</html>", "")
+    return re.sub(r'="([\w-]+)"', r"=\1", html).replace("\n", "")
+
+
+@pytest.mark.both
+def test_updates_and_offline_use_survive_a_host_that_alters_pages_and_images(
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+) -> None:
+    folder = shutil.copytree(served.folder, tmp_path / "site")
+    icon = next(folder.glob("static/*/icon-180.png"))
+    icon.write_bytes(icon.read_bytes() + b"recompressed")
+    with serve(folder) as site:
+        site.add("/counter/", like_a_cdn((folder / "counter/index.html").read_text("utf-8")))
+        page = open_kept(browser_with_workers, site)
+        site.add("/counter/", like_a_cdn(publish(folder, "newer")))
+        page.reload(wait_until="commit")
+        expect(page).to_have_title("newer")
+        wait_for(page, "running")
+        address = page.url
+        page.close()
+    page = browser_with_workers.new_page()
+    page.goto(address.replace("/counter/", "/counter"), wait_until="commit")
+    wait_for(page, "running")
+    expect(page.get_by_test_id("total")).to_have_text("1")
+
+
+@pytest.mark.both
+def test_a_host_that_alters_scripts_is_reported_and_blocks_no_update(
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+) -> None:
+    folder = shutil.copytree(served.folder, tmp_path / "site")
+    with serve(folder) as site:
+        page = open_kept(browser_with_workers, site)
+        site.add("/counter/", publish(folder, "newer"))
+        worker = (folder / "sw.js").read_text("utf-8")
+        site.add("/sw.js", worker.replace("/check.mjs", "/new.mjs"))
+        next(folder.glob("static/*/check.mjs")).with_name("new.mjs").write_text("minified")
+        page.evaluate(UPDATE)
+        page.get_by_test_id("use-update").click()
+        expect(page).to_have_title("newer")
+        wait_for(page, "running")
+        expect(page.get_by_test_id("total")).to_have_text("1")
+        expect(page.get_by_test_id("altered")).to_contain_text("its host alters new.mjs")
+        expect(page.get_by_test_id("update")).to_be_hidden()
 
 
 def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(

@@ -54,17 +54,10 @@ def page(**config: Any) -> str:
 
 
 def test_every_placeholder_is_filled_except_the_version() -> None:
-    worker = service_worker("1", {"x/": page()}, [], {})
+    worker = service_worker("1", ["x/"], [], {})
     made = page() + front_page([APP], "static/aa/", {}) + worker
     assert set(re.findall("{{.*?}}", made)) == {"{{version}}"}
     assert "{{" not in worker
-
-
-def test_the_service_worker_knows_the_digest_of_each_page() -> None:
-    worker = service_worker("1", {"x/": "é"}, ["static/aa/icon.svg"], {})
-    digest = "sha256-SplVfkAzw1Od4utlRyAXytX5VX96BiWgnxw/biumnEw="
-    assert f'const PAGES = {{"x/": "{digest}"}};' in worker
-    assert 'const FILES = ["static/aa/icon.svg"];' in worker
 
 
 def test_the_apps_texts_are_escaped() -> None:

@@ -129,14 +129,11 @@ def check_page(static: str, imports: Mapping[str, str]) -> str:
 
 
 def service_worker(
-    version: str,
-    pages: Mapping[str, str],
-    files: Sequence[str],
-    contents: Mapping[str, Sequence[bytes]],
+    version: str, pages: Sequence[str], files: Sequence[str], contents: Mapping[str, list[bytes]]
 ) -> str:
     """Return the service worker, which caches the site for offline use.
 
-    :param pages: the HTML by URL; all URLs are relative to the script
+    :param pages: the URLs of the pages; all URLs are relative to the script
     :param files: the URLs of the files that pages use
     :param contents: by URL, each content with which a file may arrive
     """
@@ -144,7 +141,7 @@ def service_worker(
     return _fill(
         "sw.js",
         version=version,
-        pages=json.dumps({url: _integrity(page.encode()) for url, page in pages.items()}),
+        pages=json.dumps(pages),
         files=json.dumps(files),
         digests=json.dumps(digests),
     )
@@ -171,7 +168,7 @@ def _integrity(content: bytes) -> str:
 
 
 def _import_map(imports: Mapping[str, str]) -> str:
-    return _script({"imports": imports})
+    return _script({"imports": imports}).replace(" ", "")  # or a minifier would change its digest
 
 
 def _script(value: Mapping[str, Any]) -> str:

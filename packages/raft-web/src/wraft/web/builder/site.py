@@ -281,11 +281,10 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[st
     :param pages: the HTML by URL
     """
     version = digest(*(page.encode() for page in pages.values()))
-    pages = {path: page.replace("{{version}}", version) for path, page in pages.items()}
     for path, page in pages.items():
-        out.write(f"{path}index.html", page)
+        out.write(f"{path}index.html", page.replace("{{version}}", version))
     contents = {name: out.as_received(name) for name in out.versioned_files()}
-    out.write("sw.js", service_worker(version, pages, kept, contents))
+    out.write("sw.js", service_worker(version, list(pages), kept, contents))
 
 
 def _write_static(out: SiteFolder, preact: Path) -> str:

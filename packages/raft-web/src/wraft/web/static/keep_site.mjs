@@ -4,14 +4,20 @@ const { version } = root.dataset;
 const { serviceWorker } = navigator;
 const scope = new URL("..", location.href).href;
 const banner = document.querySelector('[data-part="update"]');
+const warning = document.querySelector('[data-part="altered"]');
 
 // In milliseconds.
 const HOUR = 3_600_000;
 const RETRY = 15_000; // between two checks while this version cannot continue
 const TIMEOUT = 5000; // for the host's first answer
 
+// The host's version, if the worker cannot cache it because the host alters its files.
+let uncachedVersion;
+
 // Unlike the browser's own reload, this keeps what is typed (last_view.js).
-export function reload() {
+export async function reload() {
+  // The old worker would serve the old version forever.
+  if (uncachedVersion && navigator.onLine) await (await ownRegistration())?.unregister();
   root.dataset.updating = "";
   // Firefox takes the focus from a page that it unloads, and the app would save a half-typed edit.
   for (const kind of ["blur", "focusout", "change"]) {
@@ -42,6 +48,7 @@ export async function install() {
 
 // Returns the version that a reload would bring, or undefined if that is unknown.
 async function nextVersion() {
+  if (uncachedVersion) return uncachedVersion;
   const worker = (await ownRegistration())?.active;
   if (worker) {
     const { port1, port2 } = new MessageChannel();
@@ -55,7 +62,7 @@ async function nextVersion() {
   const page = await fetch(location.pathname, options)
     .then((response) => response.text())
     .catch(() => "");
-  return /data-version="(\w+)"/.exec(page)?.[1];
+  return /raft-end-(\w+)/.exec(page)?.[1];
 }
 
 // Reloads the page if the host has another version. Returns the outcome; see `requestUpdate`.
@@ -97,9 +104,19 @@ function checkSoon() {
   install();
 }
 
+function warnOfAltered(path) {
+  warning.querySelector("span").textContent =
+    `This site cannot be saved for offline use, because its host alters ${path.split("/").pop()}. ` +
+    "Its owner should turn off minification, or upload the site again.";
+  warning.querySelector("button").onclick = () => warning.remove();
+}
+
 serviceWorker?.addEventListener("message", ({ data }) => {
+  uncachedVersion = data.altered && data.version;
+  warning.hidden = !data.altered;
+  if (data.altered) warnOfAltered(data.altered);
   banner.hidden = data.version === version;
-  if (nextAttempt < Infinity) nextAttempt = 0;
+  if (!data.altered && nextAttempt < Infinity) nextAttempt = 0;
 });
 addEventListener("online", checkSoon);
 document.addEventListener("visibilitychange", () => document.hidden || checkSoon());

@@ -1,5 +1,5 @@
 // Keeps the newest complete version of the site, so that its pages open without a network.
-// The builder fills in the version, its pages with their digests, and the files that they use.
+// The builder fills in the version, its pages, and the files that they use.
 const VERSION = "{{version}}";
 const PAGES = {{pages}};
 const FILES = {{files}};
@@ -9,20 +9,47 @@ const DIGESTS = {{digests}};
 const scope = registration.scope;
 const name = scope + VERSION;
 const VERSIONED = /^(pyodide|packages|static)\//;
+const IMAGE = /\.(gif|jpe?g|png|svg|webp)$/;
 
-const checked = (path) => new Request(scope + path, { integrity: DIGESTS[path] });
+// Hosts inject scripts into pages and minify them, so a digest would not match. Instead, a page's
+// last element shows that it is complete and has this version.
+async function fetchPage(path) {
+  const response = await fetch(`${scope}${path}?${Date.now()}`, { cache: "no-store" }); // bypass CDNs
+  const body = await response.blob();
+  if (!(await body.text()).includes(`raft-end-${VERSION}`)) {
+    throw new Error(`${scope}${path} is incomplete, or belongs to another version`);
+  }
+  // Browsers refuse to navigate to a response that was redirected.
+  return new Response(body, { headers: response.headers });
+}
+
+async function fetchFile(path) {
+  const integrity = DIGESTS[path];
+  let response = await fetch(scope + path, { integrity }).catch(() => {});
+  if (!response?.ok) {
+    // A failed integrity check looks like a network error, so find out which it was.
+    response = await fetch(scope + path, { cache: "reload" });
+    // Some hosts answer with the front page instead of 404.
+    if (!response.ok || response.headers.get("Content-Type")?.startsWith("text/html")) {
+      throw new Error(`${scope}${path} is missing`);
+    }
+    const hash = await crypto.subtle.digest("SHA-256", await response.clone().arrayBuffer());
+    const digest = btoa(String.fromCharCode(...new Uint8Array(hash)));
+    // Hosts recompress images, and a damaged one breaks nothing.
+    if (!integrity.includes(digest) && !IMAGE.test(path)) {
+      throw Object.assign(new Error(`${scope}${path} was altered`), { altered: path });
+    }
+  }
+  return response;
+}
 
 // Each step is idempotent: if the site is not complete yet, the browser tries again later.
 async function install() {
   const cache = await caches.open(name);
-  const pages = Object.entries(PAGES).map(
-    // A different digest means that the web server has another version of this page.
-    ([path, integrity]) => new Request(scope + path, { integrity, cache: "no-cache" }),
-  );
-  await cache.addAll([...pages, new Request(`${scope}site.json`, { cache: "no-cache" })]);
+  await Promise.all(PAGES.map(async (path) => cache.put(scope + path, await fetchPage(path))));
+  await cache.add(new Request(`${scope}site.json`, { cache: "no-cache" }));
   for (const path of FILES) {
-    const kept = await caches.match(scope + path);
-    await (kept ? cache.put(scope + path, kept) : cache.add(checked(path)));
+    await cache.put(scope + path, (await caches.match(scope + path)) ?? (await fetchFile(path)));
   }
   await skipWaiting();
 }
@@ -30,12 +57,13 @@ async function install() {
 // A partial site is useless, and must not take up space that the user's data needs.
 async function giveUp(error) {
   if (error.name === "QuotaExceededError") await caches.delete(name);
+  if (error.altered) await tellWindows(error.altered);
   throw error;
 }
 
-async function tellWindows() {
+async function tellWindows(altered) {
   for (const window of await clients.matchAll({ includeUncontrolled: true })) {
-    window.postMessage({ version: VERSION });
+    if (window.url.startsWith(scope)) window.postMessage({ version: VERSION, altered });
   }
 }
 
@@ -58,13 +86,18 @@ async function settings(request) {
   return response;
 }
 
-const kept = async (request, from) => (await from.match(request)) ?? fetch(request);
+async function page(request, path) {
+  const found = await caches.match(scope + path, { cacheName: name });
+  if (!found) return fetch(request);
+  const { origin, pathname, search } = new URL(request.url);
+  return origin + pathname === scope + path ? found : Response.redirect(scope + path + search);
+}
 
 // A file that few pages need is cached on first use.
 async function versioned(request, path) {
   const found = await caches.match(request);
   if (found) return found;
-  const response = await fetch(path in DIGESTS ? checked(path) : request);
+  const response = await (path in DIGESTS ? fetchFile(path) : fetch(request));
   const copy = response.clone();
   if (response.ok) caches.open(name).then((cache) => cache.put(request, copy));
   return response;
@@ -77,8 +110,10 @@ addEventListener("fetch", (event) => {
   const { request } = event;
   const path = request.url.slice(scope.length).replace(/[?#].*/, "");
   if (request.method !== "GET" || !request.url.startsWith(scope)) return;
-  if (path in PAGES) {
-    event.respondWith(caches.open(name).then((cache) => kept(scope + path, cache)));
+  // Some hosts redirect "todo/" to "todo" or "todo/index.html", which people then bookmark.
+  const folder = PAGES.find((one) => [one, one.slice(0, -1), `${one}index.html`].includes(path));
+  if (folder !== undefined) {
+    event.respondWith(page(request, folder));
     event.waitUntil(removeUnused());
   } else if (VERSIONED.test(path)) {
     event.respondWith(versioned(request, path));
