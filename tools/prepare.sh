@@ -6,6 +6,7 @@
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
+#   tools/prepare.sh caddy      Caddy, for `make lan`
 #   tools/prepare.sh servers    etcd and h2load, with which a benchmark compares; nginx, Caddy, HAProxy and PostgreSQL for tests
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
@@ -171,6 +172,11 @@ hosts() {
     have nft || install_debian nftables || say "Tests with NAT are skipped, because nftables is missing"
 }
 
+caddy_program() {
+    have caddy || without_service caddy install_debian caddy ||
+        give_up "Caddy is needed and was not found." "Install it (Debian: sudo apt-get install caddy; macOS: brew install caddy)."
+}
+
 servers() {
     local missing=()
     have etcd || missing+=(etcd-server)
@@ -196,6 +202,7 @@ npm) npm_program ;;
 browser) browser ;;
 relays) relays ;;
 hosts) hosts ;;
+caddy) caddy_program ;;
 servers) servers ;;
-*) give_up "Usage: tools/prepare.sh venv|npm|browser|relays|hosts|servers" ;;
+*) give_up "Usage: tools/prepare.sh venv|npm|browser|relays|hosts|caddy|servers" ;;
 esac
