@@ -54,6 +54,12 @@ demo: python npm ## build and serve the demo, a todo list shared by three browse
 	@$(BIN)/wraft web build $(APPS) --out build/site
 	@exec $(BIN)/wraft web serve build/site --keep build/kept $(if $(PORT),--port $(PORT))
 
+.PHONY: lan
+lan: python npm ## serve the demo to other devices on the local network (ADDRESS=, PORT=8443, APPS=)
+	@tools/prepare.sh caddy
+	@$(BIN)/wraft web build $(APPS) --out build/site
+	@exec $(BIN)/python -m tools.lan build/site build/lan $(ADDRESS:%=--address %) $(PORT:%=--port %)
+
 .PHONY: docs
 docs: python npm ## build the documentation into build/docs/index.html
 	@echo "== Building the documentation into build/docs"
@@ -117,6 +123,10 @@ test-browsers: python npm browser relays hosts ## run all browser tests in both 
 	@$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m browser -n 3 --browser chromium --browser firefox
 	@$(PYTEST) $(ALONE) --browser chromium --browser firefox
 	@$(PYTEST) $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
+
+.PHONY: test-containers
+test-containers: python npm browser ## test the compose file, with backup and restore; needs Docker, and ports 80, 443 and 8765
+	@$(PYTEST) tests/deploy/in_containers.py
 
 .PHONY: quick
 quick: python npm verify ## run verify and the fast tests, without browsers

@@ -2,7 +2,6 @@
 #
 # Set these variables in a .env file in this folder:
 #   DOMAIN    the host names, separated by spaces
-#   SITE      the output folder of `wraft web build`
 #   OPTIONS   optional: extra options for `wraft web serve`
 
 name: wraft
@@ -21,21 +20,25 @@ services:
     build:
       context: ../..
       dockerfile: deploy/containers/Containerfile
-    command: wraft web serve /site --port 8765 --keep /data --domain ${DOMAIN:?} ${OPTIONS:-}
+      target: wraft
+    command: wraft web serve /srv/wraft --port 8765 --keep /data --domain ${DOMAIN:?} ${OPTIONS:-}
     env_file: .env  # for the token and TURN secrets
-    volumes: ["${SITE:?}:/site:ro", "keeper:/data"]
+    volumes: ["keeper:/data"]
     tmpfs: [/tmp]  # for SQLite
     healthcheck:
-      test: [CMD, python, -c, "import urllib.request as r; r.urlopen('http://127.0.0.1:8765/healthz')"]
+      test: python -c "import urllib.request as r; r.urlopen('http://127.0.0.1:8765/healthz')"
 
   caddy:
     <<: *common
-    image: docker.io/library/caddy:2
+    build:
+      context: ../..
+      dockerfile: deploy/containers/Containerfile
+      target: caddy
     command: caddy run --adapter caddyfile --config /etc/caddy/Caddyfile
     cap_add: [NET_BIND_SERVICE]
     environment:
       DOMAIN: ${DOMAIN:?}
-    volumes: ["../caddy/Caddyfile:/etc/caddy/Caddyfile:ro", "certificates:/data"]
+    volumes: ["certificates:/data"]
     tmpfs: [/config]
 
 volumes:

@@ -1,4 +1,4 @@
-"""Runs the services of `compose.yaml` as processes, because tests have no container engine."""
+"""Runs the services of `compose.yaml` as processes, for tests that need no container engine."""
 
 from __future__ import annotations
 
@@ -36,28 +36,28 @@ def read_services(variables: Mapping[str, str]) -> dict[str, Any]:
 def compose_up(
     folder: Path, variables: Mapping[str, str], setup: Setup
 ) -> Iterator[dict[str, subprocess.Popen[bytes]]]:
-    """Run the services during the block. Only their ports and the certificate differ.
+    """Run the services during the block. Only their ports, folders and certificate differ.
 
     :param folder: stands for that of `compose.yaml`; gets the volumes, and each service's log
     """
     if shutil.which("caddy", path=PATH) is None:
         pytest.skip("no caddy: `tools/prepare.sh servers` installs it")
-    options = ("admin off", "auto_https off", "default_bind 127.0.0.1", f"https_port {setup.port}")
+    options = ("auto_https off", "default_bind 127.0.0.1", f"https_port {setup.port}")
     certificate = f"tls {setup.certificate.certificate} {setup.certificate.key}"
     changes = {
         "\n{\n": "\n".join(["\n{", *options, ""]),
         "{$DOMAIN} {": f"{{$DOMAIN}} {{\n{certificate}",
         "8765": str(setup.introducer_port),
+        "/srv/wraft": str(setup.site),
     }
-    (folder.parent / "caddy").mkdir(exist_ok=True)
-    (folder.parent / "caddy/Caddyfile").write_text(adapted("caddy/Caddyfile", changes))
+    (folder / "Caddyfile").write_text(adapted("caddy/Caddyfile", changes))
     ports = {"wraft": setup.introducer_port, "caddy": setup.port}
     path = f"{Path(sys.executable).parent}:{PATH}"
     processes = {}
     with ExitStack() as stack:
         for name, service in read_services(variables).items():
             assert service["network_mode"] == "host"
-            words = {"8765": str(setup.introducer_port)}
+            words = changes | {"/etc/caddy/Caddyfile": str(folder / "Caddyfile")}
             for volume in service["volumes"]:
                 source, target, *_ = volume.split(":")
                 words[target] = str(folder / source)

@@ -44,7 +44,7 @@ def deployed(server: str, site: Path, folder: Path) -> Iterator[Setup]:
     names = [f"{host}:{setup.port}" for host in HOSTS]
     if server == "caddy":
         (folder / "containers").mkdir()
-        variables = {"DOMAIN": " ".join(names), "SITE": str(site)}
+        variables = {"DOMAIN": " ".join(names)}
         with compose_up(folder / "containers", variables, setup):
             yield setup
         return

@@ -75,7 +75,7 @@ def guided(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Setup]:
     )
     assert (folder / "docker-arguments").read_text().startswith("compose up ")
     variables = dict(line.split("=", 1) for line in (folder / ".env").read_text().splitlines())
-    setup = new_setup(folder / variables["SITE"], tmp_path)
+    setup = new_setup(tmp_path / "site", tmp_path)
     with compose_up(folder, variables, setup):
         yield setup
 

@@ -74,6 +74,14 @@ def test_each_file_has_its_type_and_is_cached_as_long_as_it_may(
     assert found.replace("application/javascript", "text/javascript") == kind
     assert response.getheader("Cache-Control") == caching
     assert response.getheader("X-Content-Type-Options") == "nosniff"
+    assert response.getheader("Strict-Transport-Security") == "max-age=31536000"
+    assert response.getheader("Content-Security-Policy") == "frame-ancestors 'self'"
+
+
+def test_hidden_files_and_metrics_are_not_served(served: Setup) -> None:
+    assert (served.site / ".wraft-web.json").exists()
+    for path in "/.wraft-web.json", "/%2ewraft-web.json", "/metrics", "/static/../.wraft-web.json":
+        assert get(served, path)[0].status == 404
 
 
 def test_compressed_files_are_sent_to_browsers_that_accept_them(served: Setup) -> None:
@@ -152,11 +160,23 @@ async def test_the_keeper_is_reached_under_the_name_that_members_sign(served: Se
 def test_caddy_logs_no_request_when_the_server_is_down(site_folder: Path, tmp_path: Path) -> None:
     setup, folder = new_setup(site_folder, tmp_path), tmp_path / "containers"
     folder.mkdir()
-    with compose_up(folder, {"DOMAIN": HOST, "SITE": str(site_folder)}, setup) as processes:
+    with compose_up(folder, {"DOMAIN": HOST}, setup) as processes:
         kill_tree(processes["wraft"])
-        assert get(setup, "/todo/?shared%23SECRET/")[0].status == 502
+        assert get(setup, "/todo/?shared%23SECRET/")[0].status == 200, "Caddy serves the files"
+        assert get(setup, "/v1?token=SECRET")[0].status == 502
         wait_until(lambda: '"status":502' in (folder / "caddy.log").read_text())
     assert "SECRET" not in (folder / "caddy.log").read_text()
+    assert "admin endpoint disabled" in (folder / "caddy.log").read_text()
+
+
+def test_behind_caddy_a_missing_site_is_unhealthy(tmp_path: Path) -> None:
+    page = tmp_path / "site/index.html"
+    page.parent.mkdir()
+    page.touch()
+    with deployed("caddy", page.parent, tmp_path) as setup:
+        assert get(setup, "/healthz")[0].status == 200
+        page.unlink()
+        assert get(setup, "/healthz")[0].status == 503
 
 
 def test_behind_caddy_the_limits_apply_to_the_real_address_of_a_client(
@@ -167,7 +187,7 @@ def test_behind_caddy_the_limits_apply_to_the_real_address_of_a_client(
         source = probe.getsockname()[0]
     setup, folder = new_setup(site_folder, tmp_path), tmp_path / "containers"
     folder.mkdir()
-    variables = {"DOMAIN": HOST, "SITE": str(site_folder), "OPTIONS": "--address-attempts 1"}
+    variables = {"DOMAIN": HOST, "OPTIONS": "--address-attempts 1"}
     with compose_up(folder, variables, setup):
         for forged, status in (("192.0.2.1", 200), ("192.0.2.2", 429)):
             assert get(setup, "/healthz", source, **{"X-Forwarded-For": forged})[0].status == status

@@ -14,7 +14,7 @@ def test_the_workflows_run_every_tier() -> None:
     on_each_change = JOBS["tests"]["test"]["strategy"]["matrix"]["target"]
     assert on_each_change == re.findall(r"\nmake (\S+)", (ROOT / ".ci/run").read_text())
     others = re.findall(r"(?:run: make|target:) ([\w-]+)", "\n".join(WORKFLOWS.values()))
-    assert {"nightly", "dist"} <= {*on_each_change, *others} <= TARGETS
+    assert {"nightly", "dist", "test-containers"} <= {*on_each_change, *others} <= TARGETS
 
 
 def test_every_job_has_a_time_limit() -> None:
