@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import shutil
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -180,6 +181,10 @@ async def test_a_guest_restores_a_lost_copy_and_the_partner_keeps_its_changes(
     await keeper.stop()
     bob.app.member.propose(Add(300))
     await bob.until(lambda: bob.app.member.status.leader is None)
+    await asyncio.sleep(0.1)
+    await bob.shows("saving", "The server is not connected.")
+    bob.display.poll()
+    assert not bob.display.panel.majority.offers, "the server may still have the list"
     if partner == "away":
         await devices.close(bob)
     shutil.rmtree(keeper.folder)

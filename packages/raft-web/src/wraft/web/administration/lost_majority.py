@@ -51,11 +51,12 @@ class MajorityWatch:
         self.asks = False
         """Whether to prompt the user about a new cluster, instead of only offering it."""
 
-    def update(self, status: Status, now: float, *, is_replaced: bool = False) -> None:
+    def update(self, status: Status, now: float, *, would_fork: bool = False) -> None:
         """Update `offers` and `asks`. Call it a few times in each `SURVEY_INTERVAL`.
 
         :param now: seconds on a monotonic clock
-        :param is_replaced: offer nothing, because others report a new link
+        :param would_fork: offer nothing, because the data probably continues elsewhere: under a new
+            link, or at keepers that this device cannot reach
         """
         if not _seeks_leader(status):
             self._surveyed = None
@@ -64,7 +65,7 @@ class MajorityWatch:
         elif now - self._surveyed >= SURVEY_INTERVAL:
             self._surveyed = now
             self._survey_logs()
-        if is_replaced or not needs_new_cluster(status):
+        if would_fork or not needs_new_cluster(status):
             self._lost_since = None
         elif self._lost_since is None:
             self._lost_since = now
@@ -240,7 +241,7 @@ def _why(status: Status) -> str:
             "notice or an older copy was used. Too few others are here to make up for it."
         )
     if status.keepers:
-        return "The server decides about changes. It is out of reach, or has no copy any more."
+        return "The server decides about changes, and has no copy that this device can use."
     voters = len(status.voters)
     if voters == 1:
         return "One device decides about changes, and it is not here. Changes wait for it."
@@ -254,10 +255,7 @@ def _why(status: Status) -> str:
 
 def _wait(status: Status) -> str:
     if status.keepers:
-        return (
-            "If it is only out of reach, wait: everything resumes automatically. If its copy is "
-            "gone, continue with the device that was used last."
-        )
+        return "Continue with the device that was used last."
     missing = _missing_voters(status)
     if not missing:
         return "None is missing, so waiting does not help: choose a device to continue with."

@@ -124,13 +124,13 @@ class AdministrationPanel:
         self._offer_requests = 0
         """How often the user has asked to see the current offer of a new cluster."""
 
-    def poll(self, status: Status, *, is_replaced: bool = False) -> None:
+    def poll(self, status: Status, *, would_fork: bool = False) -> None:
         """Poll for changes that raise no event. Call this every second while the page is shown.
 
-        :param is_replaced: the data has a new link, so a recovery under this one would fork it
+        :param would_fork: see `MajorityWatch.update`
         """
         now, offered = time.monotonic(), self.majority.offers
-        self.majority.update(status, now, is_replaced=is_replaced)
+        self.majority.update(status, now, would_fork=would_fork)
         if not self.majority.offers:
             self._offer_requests = 0
         if self.is_open or offered or self.majority.offers:

@@ -90,6 +90,11 @@ class Keeping:
         unused = f"if nobody opens the edit link for {days} days"
         return f"The server deletes its copy of the {self._noun} {unused}." if days else ""
 
+    def is_out_of_reach(self, status: Status) -> bool:
+        """Whether keepers vote, but too few of them are connected to say what they have."""
+        keepers = self._transport.keepers
+        return bool(status.keepers) and 2 * sum(one.connected for one in keepers) <= len(keepers)
+
     def is_gone(self, status: Status) -> bool:
         """Whether a majority of the keepers says that it no longer has a copy."""
         keepers = self._transport.keepers

@@ -186,7 +186,8 @@ class MemberDisplay:
             document.redraw()
         if not document.is_hidden():
             self.room.pending.watch()  # for changes from before a reload
-            self.panel.poll(status, is_replaced=bool(self.new_link.notice(status)))
+            is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
+            self.panel.poll(status, would_fork=is_cut_off or bool(self.new_link.notice(status)))
             if self._describe_saving(status) != self._saving:
                 document.redraw()
 
