@@ -1,0 +1,149 @@
+"""The product's promises, checked against what the pages show and what people have done.
+
+Every text that anybody types is unique, so a text identifies a change. A *fact* is a text that the
+list must end up with: an item, or a booking or a tick, which are written as "item: who".
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from tests.product.world import Element
+
+
+class BrokenPromise(Exception):
+    """The arguments are the promise and the evidence."""
+
+
+class Row(NamedTuple):
+    """An item of todo, or a slot of booking."""
+
+    text: str
+    mark: str  # who has booked it, or "done"
+    is_saved: bool
+    element: Element
+
+    @property
+    def facts(self) -> list[str]:
+        return [self.text, f"{self.text}: {self.mark}"] if self.mark else [self.text]
+
+
+def rows_of(page: Element) -> list[Row]:
+    rows = []
+    listing = page.find(".todo-list") or page.find(".slots")
+    for row in listing.all("<li") if listing else ():
+        mark = "done" * row.matches(".completed")
+        if row.matches(".mine") or row.matches(".taken"):
+            mark = row.text_of(".holder").removeprefix("Yours, as ")
+        is_saved = not any(map(row.matches, (".pending", ".failed", ".waiting")))
+        rows.append(Row(row.text_of("<label") or row.text_of("<strong"), mark, is_saved, row))
+    return rows
+
+
+def saved_facts(page: Element) -> set[str]:
+    return {fact for row in rows_of(page) if row.is_saved for fact in row.facts}
+
+
+@dataclass
+class _Fact:
+    author: str
+    link: int
+    """The number of the link under which it was typed."""
+    holders: set[str] = field(default_factory=set)
+    """The people whose devices have it, either pending or saved."""
+    was_saved: bool = False
+    is_at_risk: bool = False
+    """A disaster came after it was saved, so only the holders may still have it."""
+    is_withdrawn: bool = False
+    """Somebody who saw it removed it, or its author was shown a refusal."""
+
+
+class Oracle:
+    def __init__(self) -> None:
+        self.limits = Counter[str]()
+        """How often each documented limit has excused a loss."""
+        self._facts: dict[str, _Fact] = {}
+        self._predecessors: dict[str, str] = {}
+
+    # --- what people did --------------------------------------------------------------------------
+
+    def on_typed(self, fact: str, person: str, link: int, *, replaces: str = "") -> None:
+        self._facts.setdefault(fact, _Fact(person, link)).holders.add(person)
+        if replaces:
+            self._predecessors[fact] = replaces
+            self.on_removed(replaces)
+
+    def on_removed(self, fact: str) -> None:
+        if fact in self._facts:
+            self._facts[fact].is_withdrawn = True
+
+    def on_edit_undone(self, old: str, person: str) -> None:
+        for new, predecessor in self._predecessors.items():
+            if predecessor == old and self._facts[new].author == person:
+                self.on_removed(new)
+
+    def on_disaster(self) -> None:
+        """The keeper has lost data, or somebody has forced a recovery."""
+        for fact in self._facts.values():
+            fact.is_at_risk = True
+
+    def on_copy_destroyed(self, person: str, *, only_pending: bool = False) -> None:
+        for fact in self._facts.values():
+            if not (only_pending and fact.was_saved):
+                fact.holders.discard(person)
+
+    # --- what they saw ----------------------------------------------------------------------------
+
+    def on_page(self, person: str, page: Element, link: int) -> None:
+        for text, count in Counter(row.text for row in rows_of(page) if row.is_saved).items():
+            if count > 1:
+                raise BrokenPromise("exactly once", f"{person} sees {text} {count} times")
+        is_borrowed = "Possibly not the newest" in page.text_of("saving")
+        for text in sorted(saved_facts(page)):
+            if (fact := self._facts.get(text)) is None:
+                self._check_intended(text)
+                continue
+            if fact.link > link and ":" not in text:
+                raise BrokenPromise("private", f"{person} sees {text} under an old link")
+            fact.was_saved = True
+            if not is_borrowed:
+                fact.holders.add(person)
+        self._read_notices(person, page)
+
+    def _check_intended(self, text: str) -> None:
+        item, _, mark = text.partition(": ")
+        marked = (one.removesuffix(f": {mark}") for one in self._facts if one.endswith(f": {mark}"))
+        if self._original(item) not in map(self._original, marked):
+            raise BrokenPromise("the intended item", f"nobody asked for {text}")
+
+    def _original(self, item: str) -> str:
+        return self._original(self._predecessors[item]) if item in self._predecessors else item
+
+    def _read_notices(self, person: str, page: Element) -> None:
+        for item in re.findall(r"item\d+", page.text_of("message")):
+            fact = self._facts.get(f"{item}: {person}")
+            if fact is not None and not fact.was_saved:
+                fact.is_withdrawn = True
+        # A page cannot book for others, so it can only say which bookings must be repeated.
+        for booking in re.findall(r"item\d+: [A-Z]", page.text_of("question-text")):
+            self.on_removed(booking)
+
+    def still_wanted(self, facts: Iterable[str]) -> set[str]:
+        """Return those of the facts that nobody has removed."""
+        withdrawn = {text for text, fact in self._facts.items() if fact.is_withdrawn}
+        return {text for text in facts if withdrawn.isdisjoint((text, text.partition(":")[0]))}
+
+    def check_outcome(self, page: Element) -> None:
+        """Check the list on which everybody has ended up."""
+        for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):
+            fact = self._facts[text]
+            if not fact.holders and (fact.is_at_risk or not fact.was_saved):
+                self.limits["every copy was destroyed"] += 1
+            elif fact.was_saved:
+                raise BrokenPromise("nothing saved is lost", f"{text} is missing")
+            else:
+                raise BrokenPromise("nothing typed vanishes", f"{text} is missing")

@@ -1,0 +1,339 @@
+"""A person with a device, who uses only what the page offers. Each `do_` method is a step."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, TypeVar
+
+from tests.product.oracle import BrokenPromise, Row, rows_of, saved_facts
+from tests.product.world import Connectivity, Element
+
+if TYPE_CHECKING:
+    from tests.product.story import Story
+
+T = TypeVar("T")
+
+GLANCE = 0.06
+"""Seconds between two actions of one step."""
+
+
+class Unavailable(Exception):
+    """The page does not offer the next action, so the step ends."""
+
+
+def pick(choices: Sequence[T], number: int) -> T:
+    """Count from the end, because the newest items are the likeliest to be in flight."""
+    if not choices:
+        raise Unavailable
+    return choices[-1 - number % len(choices)]
+
+
+def dialog_of(page: Element) -> Element | None:
+    """Return the dialog in front."""
+    shown = [one for one in page.all("<dialog") if one.text]
+    return next((one for one in shown if one.matches(".question")), shown[-1] if shown else None)
+
+
+class Person:
+    def __init__(self, name: str, story: Story) -> None:
+        self.name = name
+        self.device = story.world.new_device()
+        self.key = ""
+        """The link that this person opens next time."""
+        self.connectivity: Connectivity = "online"
+        self.is_frozen = self.is_full = False
+        self._is_visiting = False
+        """The tab shows a separate list, which is not the subject of the story."""
+        self._has_fragile_changes = False
+        self._story = story
+        self._oracle = story.oracle
+
+    @property
+    def is_present(self) -> bool:
+        return self.device.fragment is not None and not self.is_frozen
+
+    async def look(self) -> Element:
+        if not self.is_present:
+            return Element("html")
+        page = await self.device.look()
+        self._story.note_reached(page)
+        if (key := self._key_shown()) and not self._is_visiting:
+            self.key = key
+            self._oracle.on_page(self.name, page, self._story.number_of(key))
+            self._has_fragile_changes = "Only this tab has them" in page.text_of("message")
+        return page
+
+    def _key_shown(self) -> str:
+        found = re.match("#([0-9a-f]{32})", self.device.fragment or "")
+        return found[1] if found else ""
+
+    async def press(self, *selectors: str) -> None:
+        for selector in selectors:
+            page = await self.look()
+            await self.click(pick((dialog_of(page) or page).all(selector)[:1], 0))
+
+    async def click(self, button: Element) -> None:
+        page = await self.look()
+        self._story.note(f"{self.name} presses {button.name or button.text or button.attributes}")
+        question = page.text_of("question-title") if button.name == "confirm" else ""
+        if question.startswith("Delete"):  # It has warned that this is permanent.
+            self._oracle.on_copy_destroyed(self.name)
+        if question.startswith(("Restore from", "Continue with", "Replace")) or (
+            button.name == "start-here"
+        ):
+            self._story.is_forked = True
+        await self.device.click(button)
+        await self._story.wait(GLANCE)
+
+    async def choose(self, entry: str) -> None:
+        """Press an entry of the menu."""
+        await self._open_menu()
+        await self.press(entry)
+
+    async def _open_menu(self) -> Element:
+        if not (await self.app()).find(".panel"):
+            await self.press("panel-toggle")
+        return await self.look()
+
+    async def app(self) -> Element:
+        """Come to the page, and get any dialogs out of the way."""
+        await self.do_open(0)
+        for _ in range(4):
+            page = await self.look()
+            if (dialog := dialog_of(page)) is None:
+                return page
+            if dialog.matches(".profile"):
+                await self._say_name(dialog)
+            else:
+                await self.click(dialog.all("<button")[-1])
+        raise Unavailable
+
+    async def _say_name(self, dialog: Element) -> None:
+        await self.device.enter(dialog.all("own-name")[0], self.name)
+        await self._story.wait(GLANCE)
+        if (await self.look()).text_of("confirm") == f"I am {self.name}":
+            await self.press("confirm")
+
+    async def _row(self, number: int, control: str) -> tuple[Row, Element]:
+        row = pick([row for row in rows_of(await self.app()) if row.element.find(control)], number)
+        return row, row.element.all(control)[0]
+
+    def _typed(self, fact: str, replaces: str = "") -> None:
+        self._story.note(f"{self.name} enters {fact}")
+        self._oracle.on_typed(fact, self.name, self._story.number_of(self.key), replaces=replaces)
+
+    async def _enter(self, field: Element, replaces: str = "") -> str:
+        text, before = self._story.new_text(), (await self.look()).text_of("message")
+        self._typed(text, replaces)
+        await self.device.enter(field, text)
+        await self._note_refusal(text, before)
+        return text
+
+    async def _note_refusal(self, fact: str, before: str) -> None:
+        """A device that has stopped refuses a change immediately."""
+        messages = (await self.look()).text_of("message")
+        if messages != before and "not saved" in messages:
+            self._oracle.on_removed(fact)
+
+    # --- the list ---------------------------------------------------------------------------------
+
+    async def do_add(self, _: int) -> str:
+        return await self._enter(pick((await self.app()).all("<form"), 0).all("<input")[0])
+
+    async def do_edit(self, number: int) -> None:
+        row, label = await self._row(number, "<label")
+        await self.device.click(label, double=True)
+        await self._enter(pick((await self.look()).all(".edit"), 0), replaces=row.text)
+
+    async def do_tick(self, number: int) -> None:
+        row, box = await self._row(number, ".toggle")
+        if not (row.mark or box.attributes.get("disabled")):
+            before = (await self.look()).text_of("message")
+            self._typed(f"{row.text}: done")
+            await self.click(box)
+            await self._note_refusal(f"{row.text}: done", before)
+
+    async def do_delete(self, number: int) -> None:
+        row, _ = await self._row(number, "<button")
+        buttons = row.element.all("<button")
+        button = pick([one for one in buttons if one.matches(".destroy") or one.text == "✕"], 0)
+        self._oracle.on_removed(row.text)
+        await self.click(button)
+        if button.text == "✕":
+            await self.press("confirm")
+
+    async def do_undo(self, _: int) -> None:
+        offer = pick((await self.app()).all(".undo"), 0)
+        if offer.text.startswith("Changed"):
+            self._oracle.on_edit_undone(re.findall(r"item\d+", offer.text)[0], self.name)
+        await self.click(offer.all("<button")[0])
+
+    async def do_book(self, number: int) -> None:
+        row, _ = await self._row(number, ".free")
+        before = (await self.look()).text_of("message")
+        self._typed(f"{row.text}: {self.name}")
+        await self.click(row.element.all("<button")[0])
+        await self.app()
+        await self._note_refusal(f"{row.text}: {self.name}", before)
+
+    # --- the shell --------------------------------------------------------------------------------
+
+    async def do_answer(self, number: int) -> None:
+        """Press any button of a banner, and any button of the question that it opens."""
+        await self.do_open(0)
+        page = await self.look()
+        if not page.find("confirm"):
+            page = await self.app()
+            buttons = [button for one in page.all(".banner") for button in one.all("<button")]
+            others = page.all("try-again") + page.all("start-here") + page.all(".retry")
+            await self.click(pick(buttons + others, number))
+        await self.press("cancel" if number == 3 else "confirm")
+
+    async def do_force(self, _: int) -> None:
+        await self.choose("force-new-cluster")
+        await self.press("confirm")
+
+    async def do_remove(self, number: int) -> None:
+        page = await self._open_menu()
+        await self.click(pick(page.all("remove") + page.all("replace"), number))
+        await self.press("confirm")
+
+    async def do_link(self, _: int) -> None:
+        await self.app()
+        await self.press("invite", "new-link", "make-link")
+
+    async def do_kind(self, _: int) -> None:
+        await self.app()
+        await self.press("invite", "change-kind", "make-link")
+
+    async def do_follow(self, _: int) -> None:
+        await self.visit(self._story.keys[-1])
+
+    async def do_old(self, number: int) -> None:
+        await self.visit(pick(self._story.keys[:-1], number))
+
+    async def do_export(self, _: int) -> None:
+        """Save a file, and open it on a new device."""
+        page = await self._open_menu()
+        if text := await self.device.download(pick(page.all("save-file"), 0)):
+            await self._story.check_file(text, page, self.key)
+
+    async def do_version(self, _: int) -> None:
+        """Restore a daily version, and return to the list."""
+        await self.choose("earlier-versions")
+        await self.press("restore-version")
+        self._is_visiting = True
+        try:
+            await self.press("confirm")
+            await self._story.wait(1)
+            self._story.check_kind(self._key_shown(), self.key)
+        finally:
+            await self.do_close(0)
+            self._is_visiting = False
+
+    async def do_view(self, _: int) -> None:
+        await self.app()
+        await self.press("invite", "link-to-view")
+        link = pick((await self.look()).all("invite-link"), 0).attributes["value"]
+        await self._story.add_viewer(link[link.index("#") :], self.key)
+
+    async def do_trust(self, _: int) -> None:
+        """Act on what the status bar claims."""
+        page = await self.look()
+        if "You can close this page" in page.text_of("saving"):
+            await self.do_crash(0)
+            await self._story.check_on_server(saved_facts(page), self.key)
+        elif "Any one can be closed" in page.text_of("saving") and self._story.is_calm:
+            await self._story.check_survives_without(self)
+
+    # --- the device -------------------------------------------------------------------------------
+
+    async def visit(self, key: str) -> None:
+        await self.do_close(0)
+        self.key = key
+        await self.do_open(0)
+
+    async def do_open(self, _: int) -> None:
+        if self.is_frozen:
+            await self.do_thaw(0)
+        if self.device.fragment is None:
+            await self.do_tab(0)
+
+    async def do_tab(self, _: int) -> None:
+        if self._has_fragile_changes:
+            raise Unavailable
+        self.is_frozen = False
+        await self.device.open(f"?shared#{self.key or self._story.keys[-1]}/")
+
+    async def do_close(self, _: int, *, crash: bool = False) -> None:
+        await self.look()
+        if self._has_fragile_changes:
+            self._oracle.on_copy_destroyed(self.name, only_pending=True)
+        self.is_frozen = self._has_fragile_changes = False
+        self._story.on_fault()
+        await self.device.close(crash=crash)
+
+    async def do_crash(self, _: int) -> None:
+        await self.do_close(0, crash=True)
+
+    async def do_reload(self, _: int) -> None:
+        await self.do_open(0)
+        self._story.on_fault()
+        await self.device.reload()
+
+    async def do_freeze(self, _: int) -> None:
+        await self.look()
+        self.is_frozen = True
+        await self.device.set_frozen(frozen=True)
+
+    async def do_thaw(self, _: int) -> None:
+        self.is_frozen = False
+        self._story.on_fault()
+        await self.device.set_frozen(frozen=False)
+
+    async def do_wipe(self, _: int) -> None:
+        await self.do_close(0)
+        await self.device.wipe()
+        self.is_full = False
+        self._oracle.on_copy_destroyed(self.name)
+
+    async def do_fill(self, _: int) -> None:
+        self.is_full = True
+        await self.device.set_storage_full(full=True)
+
+    async def do_free(self, _: int) -> None:
+        self.is_full = False
+        self._story.on_fault()
+        await self.device.set_storage_full(full=False)
+
+    async def do_skew(self, number: int) -> None:
+        await self.device.set_clock_error((-3600, 90_000, -4e7, 4e7)[number])
+
+    async def connect(self, connectivity: Connectivity) -> None:
+        self.connectivity = connectivity
+        self._story.on_fault()
+        await self.device.set_connectivity(connectivity)
+
+    # --- after the faults -------------------------------------------------------------------------
+
+    async def follow_advice(self) -> None:
+        """Accept whatever the page offers that loses nothing."""
+        page = await self.look()
+        if page.text_of("question-title").startswith("Replace the copy"):
+            await self.press("confirm")
+        page = await self.app()
+        for name in "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link":
+            if page.find(name):
+                await self.press(name)
+                return
+        if self.key != self._story.keys[-1]:
+            await self.do_follow(0)
+        elif "eload" in page.text_of("problem"):
+            await self.device.reload()
+        elif page.find(".retry"):
+            for theirs in re.findall(r"item\d+", page.all(".failed")[0].text_of(".note")):
+                self._oracle.on_removed(theirs)
+            await self.press(".retry")
+        elif page.find("old-version") and page.text_of("saving").startswith("Saved"):
+            await self.press("add-old-version", "confirm")

@@ -1,0 +1,291 @@
+"""Runs a plan, then ends all faults and lets people follow the pages' advice until they agree."""
+
+from __future__ import annotations
+
+import io
+import re
+import shutil
+import sqlite3
+from collections.abc import Awaitable, Callable
+from contextlib import closing, redirect_stdout, suppress
+from itertools import count
+from pathlib import Path
+from typing import Any, get_args
+
+from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
+from tests.product.person import GLANCE, Person, Unavailable
+from tests.product.plans import PEOPLE, Plan
+from tests.product.world import Connectivity, Device, Element, World
+from wraft.keeper import cli
+from wraft.keeper.sqlite import FILE_NAME
+from wraft.transport.common.cluster_key import Kind, kind_of
+from wraft.transport.keeper.frames import room_of
+from wraft.transport.keeper.native import NativePlatform
+from wraft.transport.keeper import view_key_of
+
+_STEP = re.compile(r"(?:(\w+)\.)?([a-z]+)(\d*)(!?)")
+
+# All times are in seconds.
+_PAUSE = 1.2
+_LONG_PAUSE = 7.0
+"""Longer than a page waits before it offers a recovery."""
+_DETECTION_TIME = 12.0
+"""Longer than a page takes to notice a dead connection."""
+_RECONNECT_TIME = 40
+"""Longer than any backoff."""
+_ROUNDS = 150
+
+
+class Story:
+    """:param keeper: the folder of the world's keeper"""
+
+    def __init__(self, plan: Plan, world: World, keeper: Path) -> None:
+        self.world = world
+        self.oracle = Oracle()
+        self.keys: list[str] = []
+        """The keys of the list's links, oldest first."""
+        self.reached: set[str] = set()
+        self.log: list[str] = []
+        self.is_forked = False
+        """Whether the keeper has lost data, or somebody has started over without the others."""
+        self._plan = plan
+        self._keeper = keeper
+        self._people = {name: Person(name, self) for name in PEOPLE}
+        self._viewers: list[tuple[Device, str]] = []
+        self._numbers = count(1)
+        self._time = self._last_fault = 0.0
+        self._is_server_healthy = True
+        self._seen: dict[str, str] = {}
+
+    async def run(self) -> None:
+        """:raises BrokenPromise: the product has a bug"""
+        await self.world.server.start()
+        creator = self._people["A"]
+        await creator.device.open(f"#new-{self._plan.kind}")
+        await self._expect(creator.device, lambda page: bool(page.find("saving")), "no dead end")
+        await creator.look()
+        for step in self._plan.steps:
+            self.note(step)
+            await self._perform(*_STEP.findall(step)[0])
+        self.note("The faults end.")
+        await self._operate("start")
+        for person in self._people.values():
+            await person.connect("online")
+            await person.do_free(0)
+            await person.do_thaw(0)
+            await person.do_open(0)
+        await self._converge()
+        for person in self._people.values():
+            await person.do_add(0)
+        final = await self._converge()
+        if self.is_forked or kind_of(self.keys[-1]) is Kind.DEVICES:
+            self.oracle.on_disaster()
+        self.oracle.check_outcome(final)
+        await self._check_viewers(final)
+        await self._check_nothing_uploaded()
+
+    async def _perform(self, who: str, action: Any, number: str, hurry: str) -> None:
+        if not who:
+            await self.wait(_LONG_PAUSE)
+        elif who == "server":
+            await self._operate(action)
+        elif action in get_args(Connectivity):
+            await self._people[who].connect(action)
+        else:
+            with suppress(Unavailable):
+                await getattr(self._people[who], f"do_{action}")(int(number or 0))
+                self.reached.add(f"step {action}")
+        await self.wait(0.01 * 3 ** int(number or 0) if hurry else _PAUSE)
+
+    async def _operate(self, action: str) -> None:
+        server, folder, backup = self.world.server, self._keeper, self._keeper.with_name("backup")
+        await self._check_nothing_uploaded()
+        if action == "delete":
+            self.is_forked = True
+            with redirect_stdout(io.StringIO()) as output:
+                cli.main(["list", str(folder)])
+                for copy in re.findall(r"@\w+", output.getvalue()):
+                    cli.main(["delete", str(folder), copy])
+            return
+        if action == "backup":
+            backup.mkdir(exist_ok=True)
+            with self._database(folder) as source, self._database(backup) as target:
+                source.backup(target)
+            return
+        if (action == "start" and self._is_server_healthy) or (
+            action == "restore" and not backup.exists()
+        ):
+            return
+        await server.stop()
+        if action in {"wipe", "restore"}:
+            self.is_forked = True
+            shutil.rmtree(folder)
+        if action == "restore":
+            shutil.copytree(backup, folder)
+        if action != "stop":
+            await server.start(full=action == "fill")
+        self._is_server_healthy = action not in {"stop", "fill"}
+        self.on_fault()
+
+    def _database(self, folder: Path) -> closing[sqlite3.Connection]:
+        return closing(sqlite3.connect(folder / FILE_NAME))
+
+    # --- used by people ---------------------------------------------------------------------------
+
+    async def wait(self, seconds: float) -> None:
+        """Let time pass. Afterwards everybody looks at their page."""
+        await self.world.wait(seconds)
+        self._time += seconds
+        for name, person in self._people.items():
+            if (seen := _summary(await person.look())) != self._seen.get(name, ""):
+                self._seen[name] = seen
+                self.note(f"    {name} at {person.key[:4]}: {seen}")
+        if self.world.errors:
+            raise BrokenPromise("no uncaught exception", self.world.errors[0])
+
+    def note(self, text: str) -> None:
+        self.log.append(f"{self._time:6.2f} {text}")
+
+    def note_reached(self, page: Element) -> None:
+        self.reached.update(page.index)
+
+    def new_text(self) -> str:
+        return f"item{next(self._numbers)}"
+
+    def number_of(self, key: str) -> int:
+        if key not in self.keys:
+            self.keys.append(key)
+        return self.keys.index(key)
+
+    def on_fault(self) -> None:
+        self._last_fault = self._time
+
+    @property
+    def is_calm(self) -> bool:
+        """Whether the pages have had time to notice everything that has gone wrong."""
+        return self._time > self._last_fault + _DETECTION_TIME and all(
+            one.is_present and one.connectivity == "online" and not one.is_full
+            for one in self._people.values()
+        )
+
+    async def add_viewer(self, address: str, key: str) -> None:
+        self._viewers.append((self.world.new_device(), key))
+        await self._viewers[-1][0].open(address)
+
+    # --- promises that need an experiment ---------------------------------------------------------
+
+    async def _expect(self, device: Device, holds: Callable[[Element], bool], promise: str) -> None:
+        for _ in range(2 * _RECONNECT_TIME):
+            self.note_reached(page := await device.look())
+            if holds(page):
+                return
+            await self.wait(0.5)
+        raise BrokenPromise(promise, f"the page shows {_summary(page)}")
+
+    async def check_on_server(self, facts: set[str], key: str) -> None:
+        """Check that a newcomer gets these facts while nobody else is online."""
+        if self.is_forked or not self._is_server_healthy:
+            return
+        for person in self._people.values():
+            await person.do_crash(0)
+        expected = self.oracle.still_wanted(facts)
+
+        def has_list(page: Element) -> bool:
+            is_saved = "Saved on a server" in page.text_of("saving")
+            return (is_saved and expected <= saved_facts(page)) or "made a new link for" in page.text
+
+        newcomer = self.world.new_device()
+        await newcomer.open(f"#{key}/")
+        await self._expect(newcomer, has_list, "the page tells the truth")
+        await newcomer.close()
+        self.reached.add("claim: on a server")
+
+    async def check_survives_without(self, person: Person) -> None:
+        other = next(one for one in self._people.values() if one is not person)
+        await person.do_crash(0)
+        text = await other.do_add(0)
+        promise = "the page tells the truth"
+        await self._expect(other.device, lambda page: text in saved_facts(page), promise)
+        self.reached.add("claim: any one can be closed")
+
+    async def check_file(self, text: str, source: Element, key: str) -> None:
+        device, promise = self.world.new_device(), "a copy is complete"
+        await device.open("#overview")
+        await self._expect(device, lambda page: bool(page.find("open-file")), promise)
+        await device.upload(text)
+        expected = self.oracle.still_wanted(saved_facts(source))
+        await self._expect(
+            device, lambda page: bool(page.find("saving")) and expected <= saved_facts(page), promise
+        )
+        self.check_kind((device.fragment or "").strip("#/"), key)
+        await device.close()
+
+    def check_kind(self, copy: str, source: str) -> None:
+        if kind_of(copy) is not kind_of(source):
+            raise BrokenPromise("private", f"a copy of a {kind_of(source)} list has another kind")
+
+    async def _check_nothing_uploaded(self) -> None:
+        with self._database(self._keeper) as database:
+            stored = {room.hex() for (room,) in database.execute("SELECT room FROM keeper_copies")}
+        for key in self.keys:
+            room = room_of((await view_key_of(key, NativePlatform())).public_key)
+            if kind_of(key) is Kind.DEVICES and room in stored:
+                raise BrokenPromise("private", "the keeper stores a devices-only list")
+
+    async def _check_viewers(self, final: Element) -> None:
+        def is_honest(page: Element) -> bool:
+            is_live = "Changes appear" in page.text_of("view-state")
+            return not is_live or saved_facts(page) == saved_facts(final)
+
+        for device, key in self._viewers:
+            if key == self.keys[-1] or not self.is_forked:
+                await self._expect(device, is_honest, "the page tells the truth")
+
+    # --- the end ----------------------------------------------------------------------------------
+
+    async def _converge(self) -> Element:
+        """Return the list once everybody has it, saved and with no banner left."""
+        people = list(self._people.values())
+        for number in range(1, _ROUNDS):
+            await self.wait(_PAUSE)
+            pages = [await person.look() for person in people]
+            if all(map(_is_settled, pages)) and {one.key for one in people} == {self.keys[-1]}:
+                if all(saved_facts(page) == saved_facts(pages[0]) for page in pages):
+                    return pages[0]
+            for person in people:
+                with suppress(Unavailable):
+                    await person.follow_advice()
+            if number % 5 == 0:
+                await self._decide(is_patient=bool(number % _RECONNECT_TIME))
+        promise = "no silent fork" if all(map(_is_settled, pages)) else "no dead end"
+        raise BrokenPromise(promise, " || ".join(map(_summary, pages)))
+
+    async def _decide(self, *, is_patient: bool) -> None:
+        """Let one person make a decision that the group must agree on."""
+        people = list(self._people.values())
+        pages = [await person.look() for person in people]
+        # Those who have the version of the first person with a working list keep it.
+        kept = next((one for one in pages if one.text_of("saving").startswith("Saved")), pages[0])
+        for name in "switch-version", "copy-gone", "force-new-cluster", "start-here":
+            if is_patient and name in {"force-new-cluster", "start-here"}:
+                return
+            for person, page in reversed([*zip(people, pages, strict=True)]):
+                with suppress(Unavailable):
+                    if name == "force-new-cluster":
+                        await person.do_force(0)
+                        return
+                    if page.find(name) and not (name == "switch-version" and page is kept):
+                        await person.press(name, *["confirm"] * (name != "start-here"))
+                        return
+
+
+def _is_settled(page: Element) -> bool:
+    is_saved = page.text_of("saving").startswith("Saved")
+    return is_saved and not page.find(".banner") and all(row.is_saved for row in rows_of(page))
+
+
+def _summary(page: Element) -> str:
+    rows = ", ".join(row.facts[-1] + "?" * (not row.is_saved) for row in rows_of(page))
+    names = "saving", "opening", "view-state", "error-text", "message", "question-text"
+    texts = map(page.text_of, (*names, ".banner"))
+    return " | ".join(filter(None, (rows, *texts)))

@@ -1,0 +1,342 @@
+"""A browser for the real shell: the modules `js` and `wraft_view`, and the job of `boot.mjs`."""
+
+# ruff: noqa: N802, N815  (the names are JavaScript's)
+
+from __future__ import annotations
+
+import asyncio
+import importlib
+import json
+import sys
+import time
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from functools import partial
+from types import SimpleNamespace as Js
+from typing import Any, cast
+
+import pytest
+
+from tests.product.virtual import network
+from tests.product.virtual.processes import CURRENT, Machine, Process
+from tests.product.world import Connectivity, Element
+from wraft.core import StorageInUse
+from wraft.storage import indexeddb, localstorage
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.localstorage import MemberLock
+from wraft.storage.localstorage.fake import FakeArea
+
+_LOAD_TIME = 0.3  # seconds
+_FOOT = ("messages", "old-version", "bar")
+
+
+def _ignore(*_: object) -> None: ...
+
+
+class _Region:
+    """An element into which `view.mjs` would render."""
+
+    def __init__(self) -> None:
+        self.children: list[Element | str] = []
+        self.firstChild = self
+        self.replaceChildren = self.children.clear
+
+    def mount(self, on_event: Callable[..., bool]) -> Callable[[str], None]:
+        known: dict[int, Element] = {}
+
+        def convert(nodes: list[Any]) -> Iterator[Element | str]:
+            for node in filter(None, nodes):
+                if isinstance(node, str):
+                    yield node
+                elif isinstance(node, list):
+                    yield from convert(node)
+                elif not (element := element_of(node)).attributes.get("hidden"):
+                    yield element
+
+        def element_of(node: Any) -> Element:
+            if isinstance(node, int):
+                return known[node]
+            element = Element(node["tag"], node["props"], [*convert(node["children"])])
+            if element.attributes.get("type") == "file":
+                self.file_input = element
+            if "id" in node:
+                known[node["id"]] = element
+                element.reference = {one: partial(on_event, node["id"]) for one in node["events"]}
+            return element
+
+        def show(text: str) -> None:
+            self.children[:] = convert(json.loads(text)[1])
+
+        return show
+
+
+class _Location:
+    protocol, hostname, port, pathname = "https:", "example.org", "", "/app/"
+
+    def __init__(self, page: _Page, address: str) -> None:
+        self._page = page
+        self.search = ""
+        self.replace(None, "", address)
+
+    def replace(self, _state: None, _title: str, address: str) -> None:
+        search, mark, fragment = address.partition("#")
+        self.search, self._hash = search or self.search, mark + fragment
+
+    @property
+    def href(self) -> str:
+        return self.search + self._hash
+
+    @property
+    def hash(self) -> str:
+        return self._hash
+
+    @hash.setter
+    def hash(self, fragment: str) -> None:
+        self._hash = fragment
+        self._page.call_soon(self._page.dispatch, "hashchange")
+
+    def reload(self) -> None:
+        self._page.call_soon(self._page.device.replace_page, self._page)
+
+
+class _Page(Process):
+    """One load of the app, which is also its `window`."""
+
+    RTCPeerConnection = True
+    origin = "https://example.org"
+    JSON = Js(parse=json.loads)
+    Array = Js(of=str)
+    Blob = Js(new=lambda text, _: text)
+    URL = Js(createObjectURL=str, revokeObjectURL=None)
+    Date = Js(new=lambda *_: Js(toDateString=str, toLocaleString=lambda *_: "some day"))
+    setTimeout = _ignore
+
+    def __init__(self, device: VirtualDevice, address: str, before: _Page | None = None) -> None:
+        super().__init__(device)
+        self.device = self.navigator = device
+        self.window = self
+        self.name: str = before.name if before else ""
+        self.sessionStorage: FakeArea = before.sessionStorage if before else FakeArea()
+        self.location = _Location(self, address)
+        self.history = Js(replaceState=self.location.replace, pushState=self.location.replace)
+        self.BroadcastChannel = Js(new=self._channel)
+        self.screen = "loading"
+        self.saved = Js(href=None, click=_ignore)
+        self.regions: defaultdict[str, _Region] = defaultdict(_Region)
+        self._listeners: defaultdict[str, list[Callable[[object], object]]] = defaultdict(list)
+        self.document = Js(
+            title="App",
+            hidden=False,
+            getElementById=lambda _: self.regions["running"],
+            querySelector=lambda selector: self.regions[selector.split('"')[1]],
+            createElement=lambda _: self.saved,
+            addEventListener=self.addEventListener,
+        )
+        asyncio.get_running_loop().call_later(_LOAD_TIME, self._boot, context=self.context)
+
+    def _boot(self) -> None:
+        screens = Js(
+            showScreen=partial(setattr, self, "screen"),
+            showError=self._show_error,
+            requestUpdate=lambda: "checking",
+        )
+        sys.modules["wraft.web.shell.shell"].start(json.dumps(self.device.settings), None, screens)
+
+    def _show_error(self, message: str, *_: str) -> None:
+        self.screen = "error"
+        retry = {"click": lambda *_: self.location.reload()}
+        self.regions["error"].children[:] = (
+            Element("p", {"data-testid": "error-text"}, [message]),
+            Element("button", {"data-testid": "try-again"}, [], retry),
+        )
+
+    def addEventListener(self, kind: str, listener: Callable[[object], object]) -> None:
+        self._listeners[kind].append(listener)
+
+    def dispatch(self, kind: str) -> None:
+        for listener in list(self._listeners[kind]):
+            listener(None)
+
+    def _channel(self, name: str) -> Js:
+        def post(_message: str) -> None:
+            for page in self.device.pages:
+                if page is not self:
+                    page.call_soon(page.dispatch, name)
+
+        return Js(
+            addEventListener=lambda _, listener: self.addEventListener(name, listener),
+            removeEventListener=lambda _, listener: self._listeners[name].remove(listener),
+            postMessage=post,
+            close=_ignore,
+        )
+
+
+class VirtualDevice(Machine):
+    """A `Device`, which is also the `navigator` of its pages."""
+
+    userAgent = ""
+
+    def __init__(self, settings: dict[str, Any]) -> None:
+        super().__init__()
+        self.settings = settings
+        self.pages: list[_Page] = []
+        self.area, self.databases = FakeArea(), FakeIndexedDb()
+        self._shown = Element("html")
+        self._locks: dict[str, tuple[Process, MemberLock]] = {}
+
+    @property
+    def onLine(self) -> bool:
+        return self.connectivity != "offline"
+
+    async def lock(self, *names: str, steal: bool = False) -> MemberLock:
+        await asyncio.sleep(0)
+        name = "/".join(names)
+        if name in self._locks and not (owner := self._locks[name][0]).is_dead:
+            if not steal:
+                raise StorageInUse("Another tab of this browser already runs this member.")
+            owner.call_soon(self._locks[name][1].on_stolen)
+
+        def release() -> None:
+            if self._locks.get(name) is held:
+                del self._locks[name]
+
+        held = self._locks[name] = CURRENT.get(), MemberLock(name, release)
+        return held[1]
+
+    def replace_page(self, page: _Page) -> None:
+        self._close_pages(crash=False)
+        self.pages = [_Page(self, page.location.href, page)]
+
+    def _close_pages(self, *, crash: bool) -> None:
+        for page in self.pages:
+            if not (crash or page.is_frozen):
+                page.call(page.dispatch, "pagehide")
+            page.kill()
+        self.pages = []
+        for database in self.databases.stored.values():  # Only unfinished transactions are lost.
+            database.flushed = database.data
+        self.databases.lose_power()
+
+    def _fire(self, element: Element, kind: str, value: object = None, event: Any = None) -> None:
+        self.pages[-1].call(element.reference[kind], kind, json.dumps(value), event)
+
+    # --- Device -----------------------------------------------------------------------------------
+
+    @property
+    def fragment(self) -> str | None:
+        return self.pages[-1].location.hash if self.pages else None
+
+    async def look(self) -> Element:
+        page = self.pages[-1]
+        children = [one for name in (page.screen, *_FOOT) for one in page.regions[name].children]
+        if children != self._shown.children:
+            self._shown = Element("html", {}, children)
+        return self._shown
+
+    async def open(self, address: str) -> None:
+        for page in self.pages:
+            page.document.hidden = True
+        self.pages.append(_Page(self, address))
+        await asyncio.sleep(_LOAD_TIME + 0.05)
+
+    async def close(self, *, crash: bool = False) -> None:
+        self._close_pages(crash=crash)
+
+    async def reload(self) -> None:
+        self.replace_page(self.pages[-1])
+
+    async def click(self, element: Element, *, double: bool = False) -> None:
+        attributes = element.attributes
+        if element.tag == "a":
+            self.pages[-1].location.hash = attributes["href"]
+        elif element.tag == "input":
+            self._fire(element, "change", attributes.get("value", not attributes.get("checked")))
+        else:
+            self._fire(element, "dblclick" if double else "click")
+
+    async def enter(self, field: Element, text: str) -> None:
+        for form in (await self.look()).all("<form"):
+            if field in (inputs := form.all("<input")):
+                checked = [one.attributes for one in inputs if one.attributes.get("checked")]
+                values = {one["name"]: one["value"] for one in checked}
+                self._fire(form, "submit", {**values, field.attributes["name"]: text})
+                return
+        self._fire(field, "input", text)
+        redrawn = (await self.look()).all(f".{field.attributes['class']}")[0]
+        self._fire(redrawn, "key", "Enter")
+
+    async def download(self, button: Element) -> str | None:
+        self.pages[-1].saved.href = None
+        await self.click(button)
+        return cast("str | None", self.pages[-1].saved.href)
+
+    async def upload(self, text: str) -> None:
+        file = Js(size=len(text), text=lambda: asyncio.sleep(0, text))
+        event = Js(target=Js(files=Js(item=lambda _: file)))
+        self._fire(self.pages[-1].regions["overview"].file_input, "change", None, event)
+
+    async def set_frozen(self, *, frozen: bool) -> None:
+        # A real browser finishes or aborts the transactions of a frozen page.
+        while frozen and any(one.transactions for one in self.databases.stored.values()):  # noqa: ASYNC110
+            await asyncio.sleep(0)
+        for page in self.pages:
+            if frozen:
+                page.is_frozen = True
+            else:
+                page.thaw()
+
+    async def set_connectivity(self, connectivity: Connectivity) -> None:
+        self.connectivity = connectivity
+
+    async def set_storage_full(self, *, full: bool) -> None:
+        for storage in self.area, self.databases:
+            storage.quota = storage.used if full else localstorage.QUOTA
+
+    async def set_clock_error(self, seconds: float) -> None:
+        self.clock_error = seconds
+
+    async def wipe(self) -> None:
+        self.area, self.databases = FakeArea(), FakeIndexedDb()
+
+
+def _page() -> _Page:
+    return cast("_Page", CURRENT.get())
+
+
+class _Global:
+    """A global of JavaScript, such as `location`, in whichever page is running."""
+
+    def __init__(self, name: str) -> None:
+        vars(self)["_name"] = name
+
+    def __getattr__(self, attribute: str) -> Any:
+        return getattr(getattr(_page(), self._name), attribute)
+
+    def __setattr__(self, attribute: str, value: object) -> None:
+        setattr(getattr(_page(), self._name), attribute, value)
+
+
+class _Proxy(partial[Any]):
+    destroy = _ignore
+
+
+def install() -> None:
+    """Replace the modules that need a browser, and import the shell."""
+    names = "BroadcastChannel", "Date", "document", "history", "location", "window"
+    modules: dict[str, Any] = {
+        "js": Js(**{name: _Global(name) for name in names}),
+        "pyodide.ffi": Js(create_proxy=_Proxy),
+        "wraft_view": Js(mount=_Region.mount),
+        "wraft.web.runtime.pyodide_event_loop": Js(install=lambda: Js(use_ticker=_ignore)),
+        "wraft.transport.webrtc.browser.transport": Js(BrowserTransport=network.VirtualTransport),
+        "wraft.transport.keeper.browser": Js(
+            BrowserKeeperTransport=network.VirtualKeeperTransport,
+            BrowserPlatform=network.VirtualPlatform,
+        ),
+    }
+    sys.modules.update(modules)
+    patch = pytest.MonkeyPatch().setattr
+    patch(localstorage, "local_area", lambda: _page().device.area)
+    patch(localstorage, "lock_member", lambda *names, **how: _page().device.lock(*names, **how))
+    patch(indexeddb, "this_browser", lambda: fake_browser(_page().device.databases))
+    importlib.import_module("wraft.web.shell.shell")

@@ -1,0 +1,113 @@
+"""What people can see and do. `virtual` implements it on a virtual clock, and `real` in Chromium."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from functools import cached_property
+from collections import defaultdict
+from typing import Any, Literal, Protocol
+
+Connectivity = Literal["online", "offline", "slow", "dead", "deaf"]
+"""A dead network drops everything without telling the browser. A deaf one can only send."""
+
+
+@dataclass(eq=False)
+class Element:
+    """An element that is not hidden. `reference` identifies it to the device that shows it."""
+
+    tag: str
+    attributes: dict[str, Any] = field(default_factory=dict)
+    children: list[Element | str] = field(default_factory=list)
+    reference: Any = None
+
+    @cached_property
+    def text(self) -> str:
+        parts = (one if isinstance(one, str) else one.text for one in self.children)
+        return " ".join(" ".join(parts).split())
+
+    @property
+    def name(self) -> str:
+        return str(self.attributes.get("data-testid", ""))
+
+    @cached_property
+    def index(self) -> dict[str, list[Element]]:
+        """This element and its descendants, by `<tag`, `.class` and `data-testid`."""
+        found, stack = defaultdict(list), [self]
+        while stack:
+            element = stack.pop()
+            found["<" + element.tag].append(element)
+            found[element.name].append(element)
+            for one in element.attributes.get("class", "").split():
+                found["." + one].append(element)
+            stack += [one for one in element.children[::-1] if type(one) is Element]
+        return found
+
+    def all(self, selector: str) -> list[Element]:
+        return self.index.get(selector, [])
+
+    def find(self, selector: str) -> Element | None:
+        return next(iter(self.all(selector)), None)
+
+    def matches(self, selector: str) -> bool:
+        return self.find(selector) is self
+
+    def text_of(self, selector: str) -> str:
+        return " ".join(one.text for one in self.all(selector))
+
+
+class Device(Protocol):
+    """A browser with its own storage. All actions concern its newest tab."""
+
+    @property
+    def fragment(self) -> str | None:
+        """The address from the `#` on, or None if no tab is open."""
+
+    async def look(self) -> Element:
+        """Return what the tab shows."""
+
+    async def open(self, address: str) -> None:
+        """Open an address, relative to the app's, in a new tab. Other tabs stay open."""
+
+    async def close(self, *, crash: bool = False) -> None:
+        """Close all tabs. In a crash, they get no `pagehide`."""
+
+    async def reload(self) -> None: ...
+    async def click(self, element: Element, *, double: bool = False) -> None: ...
+
+    async def enter(self, field: Element, text: str) -> None:
+        """Replace the text of a field, and press Enter."""
+
+    async def download(self, button: Element) -> str | None:
+        """Click a button, and return the file that it saves, if any."""
+
+    async def upload(self, text: str) -> None:
+        """Choose a file in the overview."""
+
+    async def set_frozen(self, *, frozen: bool) -> None: ...
+    async def set_connectivity(self, connectivity: Connectivity) -> None: ...
+    async def set_storage_full(self, *, full: bool) -> None: ...
+    async def set_clock_error(self, seconds: float) -> None: ...
+
+    async def wipe(self) -> None:
+        """Delete the site's data. No tab is open."""
+
+
+class Server(Protocol):
+    """The introducer and the keeper. `start` and `stop` are idempotent."""
+
+    async def start(self, *, full: bool = False) -> None:
+        """:param full: with a quota that is already used up"""
+
+    async def stop(self) -> None: ...
+
+
+class World(Protocol):
+    errors: list[str]
+    """Uncaught exceptions, of pages or of the server."""
+
+    @property
+    def server(self) -> Server: ...
+
+    def new_device(self) -> Device: ...
+    async def wait(self, seconds: float) -> None: ...
