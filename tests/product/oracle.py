@@ -124,13 +124,17 @@ class Oracle:
         return self._original(self._predecessors[item]) if item in self._predecessors else item
 
     def _read_notices(self, person: str, page: Element) -> None:
-        for item in re.findall(r"item\d+", page.text_of("message")):
+        refused = re.findall(r"item\d+", page.text_of("message"))
+        if "to take has been removed" in page.text_of("message"):
+            refused += self._facts.keys() - saved_facts(page)
+        for item in refused:
             fact = self._facts.get(f"{item}: {person}")
             if fact is not None and not fact.was_saved:
                 fact.is_withdrawn = True
-        # A page cannot book for others, so it can only say which bookings must be repeated.
-        for booking in re.findall(r"item\d+: [A-Z]", page.text_of("question-text")):
-            self.on_removed(booking)
+        # If two versions have given a slot to different people, the page can only report that.
+        if "cannot be added" in page.text_of("question-title"):
+            for booking in re.findall(r"item\d+: [A-Z]", page.text_of("question-text")):
+                self.on_removed(booking)
 
     def still_wanted(self, facts: Iterable[str]) -> set[str]:
         """Return those of the facts that nobody has removed."""

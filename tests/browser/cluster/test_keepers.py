@@ -364,7 +364,7 @@ def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
     keeper.start()
     world.open(bob).add("After the restore")
     bob.close()
-    expect(world.open(ann).by_id("problem")).to_contain_text("The server has lost changes")
+    expect(world.open(ann).by_id("restored")).to_contain_text("The server has lost changes")
     expect(ann.items.filter(has_text="Lost by the restore")).to_have_count(1)
     ann.picture("stopped")
     ann.errors.clear()  # The member logs why it stops.

@@ -1,5 +1,6 @@
 """People use a plan."""
 
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -12,8 +13,10 @@ from wraft.web.testing import Visit
 
 
 @pytest.fixture
-def visit() -> Visit[Plan]:
+def visit(monkeypatch: pytest.MonkeyPatch) -> Visit[Plan]:
     """A plan to which Ola has added two slots."""
+    numbers = count(1)
+    monkeypatch.setattr("booking.page.randbits", lambda _: next(numbers))
     visit = Visit(app)
     ola = visit.open("Ola")
     for label in ("Ladder", "Drill"):
@@ -76,7 +79,7 @@ def test_a_slot_that_was_taken_meanwhile_is_not_removed(visit: Visit[Plan]) -> N
 
 def test_a_removed_slot_cannot_be_taken_also_after_another_was_added(visit: Visit[Plan]) -> None:
     visit.windows[0].click("Remove: Drill")
-    visit.replica.propose(Plan.add("Saw"), sender="Ola")
+    visit.replica.propose(Plan.add(3, "Saw"), sender="Ola")
     with pytest.raises(Refused, match="removed"):
         visit.replica.propose(Plan.take(2, "Ada"), sender="Ada")
 
@@ -91,12 +94,15 @@ def test_texts_are_trimmed_and_limited(visit: Visit[Plan]) -> None:
     assert list(visit.state.slots.values())[2:] == [Slot("x" * MAX_LENGTH)]
 
 
-def test_slots_of_another_version_can_be_taken_over_and_its_bookings_are_named(
+def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking(
     visit: Visit[Plan],
 ) -> None:
-    other = Plan(slots={1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill"), 3: Slot("Saw")})
-    assert missing_items(visit.state, other) == [("Saw", Plan.add("Saw")), ("Ladder: Bo", None)]
-    assert missing_items(other, other) == []
+    visit.open("Ada").click("Take: Drill")
+    other = Plan(slots={1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill", "b", "Bo"), 3: Slot("Saw")})
+    for _, command in list(missing_items(visit.state, other)):
+        if command is not None:
+            visit.replica.propose(command)
+    assert list(missing_items(visit.state, other)) == [("Drill: Bo", None)]
 
 
 # --- The tutorial calls this "a whole app in 120 lines" ------------------------------------------

@@ -1,5 +1,8 @@
 """Renders the plan. Each slot is a card with one button."""
 
+from collections.abc import Iterator
+from secrets import randbits
+
 from booking.state import MAX_LENGTH, Plan, Slot
 from wraft.web import App, Room
 from wraft.web import html as h
@@ -13,12 +16,13 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
         value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title"
     )
     entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
+    form = h.form(entry, h.button("Add"), on_submit=lambda label: room.do.add(randbits(48), label))
     empty = "Name the plan, add what people can take, then invite them."
     return h.main(
         h.h1((h.span(plan.title, aria_hidden="true"), title) if room.can_write else plan.title),
         h.ul((card(room, number, slot) for number, slot in plan.slots.items()), class_="slots"),
         not plan.slots and h.p(empty if room.can_write else "The plan is still empty."),
-        room.can_write and h.form(entry, h.button("Add"), on_submit=room.do.add, class_="add"),
+        room.can_write and form,
         class_="booking",
     )
 
@@ -38,24 +42,22 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
 
     mine, saved = slot.holder == room.me.id, room.state.slots.get(number)
     look = "waiting" if slot != saved else "mine" if mine else "taken" if slot.holder else "free"
-    holder = {"waiting": "waiting…", "mine": f"Yours, as {slot.name}"}.get(
-        look, slot.name or "Free"
-    )
+    labels = {"waiting": "waiting…", "mine": f"Yours, as {slot.name}", "free": "Free"}
+    holder = labels.get(look, slot.name)
     action = "Give back" if mine else "Free it" if slot.holder else "Take"
     buttons = [h.button(action, on_click=take_or_free, aria_label=f"{action}: {slot.label}")]
     if look == "free" and room.is_owner:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))
     texts = h.strong(slot.label), h.div(holder, class_="holder", aria_live="polite")
-    # Until a new slot is saved, its number may change.
     return h.li(texts, buttons if saved and room.can_write else None, key=number, class_=look)
 
 
-def missing_items(plan: Plan, other: Plan) -> list[tuple[str, object]]:
-    """Return what only `other` has. Slots can be taken over; people must book again."""
-    labels = {slot.label for slot in plan.slots.values()}
-    slots = [slot for slot in other.slots.values() if slot not in plan.slots.values()]
-    new = [(slot.label, Plan.add(slot.label)) for slot in slots if slot.label not in labels]
-    return [*new, *((f"{slot.label}: {slot.name}", None) for slot in slots if slot.holder)]
+def missing_items(plan: Plan, other: Plan) -> Iterator[tuple[str, object]]:
+    """Yield the slots and bookings that only `other` has. A newer booking is not replaced."""
+    for number, slot in other.slots.items():
+        if (now := plan.slots.get(number)) is None or slot.holder not in ("", now.holder):
+            text = f"{slot.label}: {slot.name}" if slot.holder else slot.label
+            yield text, None if now and now.holder else Plan.restore(number, slot)
 
 
 app = App(Plan, view, missing_items=missing_items)

@@ -261,17 +261,20 @@ CREDITS = h.footer(
 
 
 def missing_items(state: TodoState, other: TodoState) -> Iterator[tuple[str, Call[None]]]:
-    """Return the items that only another version has, compared by title since ids may collide.
+    """Return the items and ticks that only another version has. Items are compared by title.
 
     Every device derives the same id, so an item that two people add appears once.
     """
-    titles = {todo.title for todo in state.todos.values()}
+    ids = {todo.title: id for id, todo in state.todos.items()}
+    completed = {todo.title for todo in state.todos.values() if todo.completed}
     for old_id, todo in other.todos.items():
-        if todo.title not in titles:
+        if todo.title not in ids:
             id = old_id
             while id in state.todos:
                 id = f"{crc32(f'{id} {todo.title}'.encode()):08x}"
             yield todo.title, TodoState.restore({id: todo}, {})
+        elif todo.completed and todo.title not in completed:
+            yield f"✓ {todo.title}", TodoState.set_completed(ids[todo.title], completed=True)
 
 
 app = App(TodoState, view, missing_items=missing_items, keeps_refused=True)

@@ -5,5 +5,5 @@
 # isort: skip_file
 # mypy: ignore-errors
 RELEASES = [  # hash, State, checksum
-    ('b7a8751f1639ca8f', 'booking.state:Plan', '61f6738e7cd09d2c'),  # r1
+    ('f8fbff1933586bd5', 'booking.state:Plan', '23410d00eeda3be6'),  # r1
 ]

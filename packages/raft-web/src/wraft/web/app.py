@@ -268,7 +268,8 @@ class Page(Protocol):
     A device that rejoins keeps its previous state as an old version. If the page defines
     `missing_items(state, other)`, the shell offers to restore items from an old or daily version.
     The method must not modify its arguments. For each item that only `other` has, it returns a pair
-    of a description for the user and the command that adds the item to `state` (or None).
+    of a description for the user and the command that adds the item to `state`. If that is None,
+    the user is told to repeat the change. Once nothing is missing, the version's banner disappears.
 
     A page that needs only a `Room` may set `viewable = True` to offer a view-only link.
     """

@@ -8,7 +8,7 @@ from enum import Enum, auto
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from wraft.core import Removed
+from wraft.core import Diverged, Removed
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.core.types import term_text
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
@@ -47,6 +47,10 @@ _REMOVED: Final = (
 _RESTORED: Final = (
     "Somebody restored this {noun} from their device. Continue with that version? Your pending "
     "changes are sent, and this device keeps its own version in case anything is missing."
+)
+_DIVERGED: Final = (
+    "The server has lost changes that this device has, and the others continued without them. "
+    "Continue with their version? This device keeps its own, so that you can add what is missing."
 )
 _SPLIT: Final = (
     "There are two versions of this {noun}: some devices continued without the others. Decide "
@@ -166,9 +170,10 @@ class AdministrationPanel:
             button("Switch this device…", "switch-version", self._ask_to_switch),
         )
         removed = None
-        if status.removed_by_recovery:
+        if status.removed_by_recovery or status.stopped_by(Diverged):
+            text = _RESTORED if status.removed_by_recovery else _DIVERGED
             rejoin = button("Continue", "rejoin", self._rejoin, "plain primary")
-            removed = banner("restored", _RESTORED.format(noun=document.settings.noun), rejoin)
+            removed = banner("restored", text.format(noun=document.settings.noun), rejoin)
         elif status.stopped_by(Removed):
             rejoin = button("Join again", "rejoin", self._rejoin)
             removed = banner("removed", _REMOVED, rejoin, kind="halted")

@@ -17,11 +17,6 @@ if TYPE_CHECKING:
 
 
 _CLONED: Final = "a copy of it was used in another place"
-_DIVERGED: Final = (
-    "The server has lost changes that this device has, and the others continued without them. To "
-    "keep them, save this version as a file, in the menu. Then delete the copy in this browser, "
-    "and open the link again."
-)
 
 _WORDS: Final = ("no", "one", "two", "three", "four")
 
@@ -316,11 +311,9 @@ def _members(status: Status) -> set[str]:
 
 
 def stopped_notice(status: Status) -> str:
-    """Why this device has stopped; "" if it runs, or was removed: a banner says that."""
-    if status.error is None or status.stopped_by(Removed):
+    """Why this device has stopped; "" if it runs, or if a banner offers to join again."""
+    if status.error is None or status.stopped_by(Removed) or status.stopped_by(Diverged):
         return ""
-    if status.stopped_by(Diverged):
-        return _DIVERGED
     why = _CLONED if status.stopped_by(Superseded) else status.error.rstrip(".")
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
     advice = "" if "reload" in why.lower() else " Reload the page to continue."

@@ -7,7 +7,7 @@ import time
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from wraft.core import Removed
+from wraft.core import Diverged, Removed
 from wraft.core.errors import MissingRelease
 from wraft.web import html as h
 from wraft.web.administration.panel import status_rows
@@ -91,7 +91,7 @@ class MemberDisplay:
         if not (is_new or node.status().last_log_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
             self._stop_checking = node.observe_state(self._check_newcomer_soon)
-        self._keep_daily_version(node.status())  # before the changes of others arrive
+        self._poll_versions(node.status())  # before the changes of others arrive
         node.observe_status(self._on_status)
         node.observe_state(document.refresh_app)
         self.new_link.on_status(node.status())
@@ -178,7 +178,7 @@ class MemberDisplay:
         self._keep_title()
         if self.keeping is not None:  # The user may be in another app, sending the link.
             self.keeping.poll(status)
-        self._keep_daily_version(status)
+        self._poll_versions(status)
         if self._outdated_notice(status):
             document.request_update()
         if self._borrowed is not None:
@@ -191,9 +191,9 @@ class MemberDisplay:
             if self._describe_saving(status) != self._saving:
                 document.redraw()
 
-    def _keep_daily_version(self, status: Status) -> None:
+    def _poll_versions(self, status: Status) -> None:
         if self.old_versions is not None:
-            self.old_versions.daily.poll(self.node.state, status)
+            self.old_versions.poll(self.node.state, status)
 
     def _keep_title(self) -> None:
         """Save the title of the page, if the app has changed it."""
@@ -236,7 +236,7 @@ class MemberDisplay:
         whole = f"{saving.message} {saving.advice}".strip()
         error = (
             self.new_link.notice(status)
-            or (whole if status.stopped_by(Removed) else "")
+            or (whole if status.stopped_by(Removed) or status.stopped_by(Diverged) else "")
             or stopped_notice(status)
             or self._outdated_notice(status)
             or self._keeper_notice(status)
@@ -306,6 +306,7 @@ class MemberDisplay:
             peers=[str(peer.state) for peer in self.transport.stats().values()],
             error=error,
             is_stuck=searched >= STUCK_AFTER,
+            is_kept=self.keeping is not None,
         )
 
     # --- views ----------------------------------------------------------------------------------

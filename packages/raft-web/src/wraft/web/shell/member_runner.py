@@ -207,7 +207,7 @@ class MemberRunner:
             restart=partial(self._restart, node),
             local_space=partial(self._local_space, storage),
             with_names=room.presence.names.put_into,
-            keep_copy=lambda: self._old_versions.keep(node.state, "replaced"),
+            keep_copy=lambda: self._old_versions.keep(room.optimistic_state, "replaced"),
             on_removed=new_link.offer,
         )
         keeping = None

@@ -2,7 +2,8 @@
 
 Only the user can delete or replace a discarded state; no message can. Code that is about to discard
 a state must call `OldVersions.keep`, and continue only if that succeeds. Daily versions are best
-effort: they expire, and are evicted when anything else needs the space.
+effort: they expire, and are evicted when anything else needs the space. A discarded state becomes
+one of them once the current state has everything in it.
 
 Each version is kept in local storage, in the format of `storage.data_file`.
 """
@@ -15,6 +16,8 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from datetime import date
 from functools import partial
+from itertools import count
+from math import inf
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 from wraft.core import RaftError, StorageError, StorageFull, Superseded
@@ -105,10 +108,15 @@ class DailyVersions:
     def _save(self, state: Any, now: float, latest: str) -> None:
         store, text = self._store, encode_file(self._store.app, state)
         if text != encode_file(store.app, self._make_state()):
-            packed = zlib.compress(text.encode()).decode("latin-1")
-            store.area.setItem(f"{store.item_key(DAILY_VERSIONS)}{now:.0f}", packed)
+            self.add(text, now)
             if text == self.read(latest):
                 store.area.removeItem(latest)
+
+    def add(self, text: str, now: float) -> None:
+        """Store the text of a file as a version. Raises the browser's refusal."""
+        store, packed = self._store, zlib.compress(text.encode()).decode("latin-1")
+        items = (f"{store.item_key(DAILY_VERSIONS)}{second}" for second in count(round(now)))
+        store.area.setItem(next(one for one in items if not store.area.getItem(one)), packed)
 
     def _trim(self, now: float) -> None:
         """Remove the versions of all clusters that have expired, and the oldest that do not fit."""
@@ -151,6 +159,9 @@ class OldVersions:
         """The daily versions in the dialog, while it is open."""
         self._add: Callable[[str], None] | None = None
         """Exists once a member runs whose app can compare two versions."""
+        self._missing: MissingItems | None = None
+        self._compared_at: float = 0
+        """The applied index at the last comparison; infinite if there is nothing to compare."""
 
     def watch(
         self,
@@ -175,7 +186,30 @@ class OldVersions:
             was_unreadable = is_unreadable
 
         node.observe_status(on_status)
+        self._missing = missing
         self._add = missing and partial(self._ask_to_add, room=room, missing=missing)
+        self.draw()
+
+    def poll(self, state: Any, status: Status) -> None:
+        """Save today's version, and retire the discarded states that have nothing more to add."""
+        self.daily.poll(state, status)
+        is_current = status.leader and has_data(status) and not (status.error or status.state_error)
+        if self._missing is None or not is_current or status.applied_index <= self._compared_at:
+            return
+        versions = self._stored()
+        self._compared_at = status.applied_index if versions else inf
+        for version in versions:
+            with suppress(Exception):  # The app's code may raise.
+                old = decode_file(version.text, self._store.app, self._make_state())
+                if not list(self._missing(state, old)):
+                    self._retire(version.text)
+
+    def _retire(self, file: str) -> None:
+        for version in self._stored():
+            if version.text == file:
+                self._store.area.removeItem(version.item)
+                with suppress(Exception):  # JsException exists only inside Pyodide.
+                    self.daily.add(file, time.time())
         self.draw()
 
     def keep_corrupt(self, state: Any) -> None:
@@ -209,6 +243,7 @@ class OldVersions:
             )
         except Exception:  # noqa: BLE001  (the app's code)
             return False
+        self._compared_at = inf  # The current state is the one that is about to be discarded.
         stored = self._stored()
         is_safe = text == nothing or any(text == one.text for one in stored)
         if not is_safe and len(stored) < MAX_VERSIONS:
@@ -325,25 +360,28 @@ class OldVersions:
             self._document.messages.show(str(error))
             return
 
-        def items() -> list[tuple[str, Any]]:
-            return [item for item in missing(room.optimistic_state, old) if item[1] is not None]
-
         def add() -> None:
-            for _, command in items():  # Again: somebody may have added them meanwhile.
-                with suppress(RaftError):  # The room has shown it.
-                    room.propose(command)
+            # Compare again, because somebody may have added them meanwhile.
+            for _, command in list(missing(room.optimistic_state, old)):
+                if command is not None:
+                    with suppress(RaftError):  # The room has shown it.
+                        room.propose(command)
 
-        names = [f"“{text}”" for text, _ in items()]
-        if not names:
+        items, dialog = list(missing(room.optimistic_state, old)), self._document.dialog
+        if names := [f"“{text}”" for text, command in items if command is not None]:
+            more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
+            lines = [
+                f"Only the old version has {', '.join(names[:MAX_LISTED])}{more}.",
+                "This includes what somebody has deleted since.",
+            ]
+            dialog.ask(Question("Add what is missing?", lines, "Add it", "Change nothing"), add)
+        elif items:
+            lines = ["Only the old version has this. Tell the people concerned:"]
+            lines += [f"“{text}”" for text, _ in items]
+            question = Question("This cannot be added automatically", lines, "Done", "Later")
+            dialog.ask(question, partial(self._retire, file))
+        else:
             self._document.messages.show("The old version has nothing more to add.", "note")
-            return
-        more = f" and {len(names) - MAX_LISTED} more" if len(names) > MAX_LISTED else ""
-        lines = (
-            f"Only the old version has {', '.join(names[:MAX_LISTED])}{more}.",
-            "This includes what somebody has deleted since.",
-        )
-        question = Question("Add what is missing?", lines, "Add it", "Change nothing")
-        self._document.dialog.ask(question, add)
 
     def _ask_to_delete(self, version: _Version) -> None:
         def delete() -> None:

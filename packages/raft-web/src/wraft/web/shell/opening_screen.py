@@ -76,6 +76,7 @@ def describe_opening(
     peers: Sequence[str],
     error: str,
     is_stuck: bool,
+    is_kept: bool = False,
 ) -> Opening:
     """Return the text of the screen.
 
@@ -84,6 +85,7 @@ def describe_opening(
         Devices without the data need no connection to each other
     :param error: see `notices.connection`
     :param is_stuck: this has lasted for a while
+    :param is_kept: the keepers should have the data
     """
     # The server has a copy, but no majority: its creator left while handing over the vote.
     needs_device = not all(map(is_keeper, (*status.voters, *status.outgoing)))
@@ -101,7 +103,11 @@ def describe_opening(
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
     waiting = f" {_waiting(len(peers))}" if peers else ""
-    return Opening(_nobody_text(noun) + waiting, may_last=True, offers_start=True)
+    lost = (
+        f"The server does not have this {noun}. Somebody who has it must open it, and press "
+        "“Restore it” if their page offers that."
+    )
+    return Opening((lost if is_kept else _nobody_text(noun)) + waiting, may_last=True, offers_start=True)
 
 
 def _nobody_text(noun: str) -> str:

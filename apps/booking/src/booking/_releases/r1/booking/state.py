@@ -16,22 +16,25 @@ class Slot(Struct, frozen=True):
 class Plan(Struct):
     title: str = ''
     slots: dict[int, Slot] = {}
-    last: int = 0
 
     @command
     def rename(self, context: Context, title: str) -> None:
         self.title = title.strip()[:MAX_LENGTH]
 
     @command
-    def add(self, context: Context, label: str) -> None:
+    def add(self, context: Context, number: int, label: str) -> None:
         if label.strip():
-            self.last += 1
-            self.slots[self.last] = Slot(label.strip()[:MAX_LENGTH])
+            self.slots.setdefault(number, Slot(label.strip()[:MAX_LENGTH]))
+
+    @command
+    def restore(self, context: Context, number: int, slot: Slot) -> None:
+        if not self.slots.setdefault(number, slot).holder:
+            self.slots[number] = slot
 
     @command
     def take(self, context: Context, number: int, name: str) -> None:
         if (slot := self.slots.get(number)) is None:
-            raise Refused('The organiser has removed what you wanted to take.')
+            raise Refused('What you wanted to take has been removed.')
         if slot.holder not in ('', context.sender):
             raise Refused(f'{slot.name} was faster: {slot.label} is taken.')
         self.slots[number] = Slot(slot.label, context.sender, name[:MAX_LENGTH])
