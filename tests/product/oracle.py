@@ -96,6 +96,12 @@ class Oracle:
             if not (only_pending and fact.was_saved):
                 fact.holders.discard(person)
 
+    def on_version_deleted(self, person: str) -> None:
+        """Pending items survive this, but a tick or a booking may have needed that version."""
+        for text, fact in self._facts.items():
+            if fact.was_saved or ":" in text:
+                fact.holders.discard(person)
+
     # --- what they saw ----------------------------------------------------------------------------
 
     def on_page(self, person: str, page: Element, link: int) -> None:

@@ -78,7 +78,7 @@ class Person:
         self._story.note(f"{self.name} presses {button.name or button.text or button.attributes}")
         question = page.text_of("question-title") if button.name == "confirm" else ""
         if question.startswith("Delete"):  # It has warned that this is permanent.
-            self._oracle.on_copy_destroyed(self.name)
+            self._oracle.on_version_deleted(self.name)
         if question.startswith(("Restore from", "Continue with", "Replace")) or (
             button.name == "start-here"
         ):
@@ -206,6 +206,11 @@ class Person:
     async def do_kind(self, _: int) -> None:
         await self.app()
         await self.press("invite", "change-kind", "make-link")
+
+    async def do_own(self, _: int) -> None:
+        """Open the owner link."""
+        await self.do_close(0)
+        await self.device.open(f"?shared&owner#{self.key or self._story.keys[-1]}/")
 
     async def do_follow(self, _: int) -> None:
         await self.visit(self._story.keys[-1])

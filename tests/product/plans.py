@@ -9,22 +9,25 @@ from typing import NamedTuple
 APPS = ("todo", "booking")
 PEOPLE = "ABC"
 
-_ALWAYS = "add add add open open close answer answer wait"
+_ALWAYS = "add add add+close open close answer wait"
 FEATURES = {
-    "changes": "edit tick delete undo book book",
-    "tabs": "crash reload freeze thaw tab",
+    "changes": "edit tick delete delete+undo edit+undo book book+close",
+    "tabs": "crash add+crash reload freeze thaw freeze+tab tab",
     "network": "offline slow dead deaf online online",
-    "storage": "wipe fill free",
+    "storage": "wipe fill fill+add free",
     "clock": "skew",
-    "links": "link kind follow follow old",
+    "links": "A.link A.kind own+link own+kind follow old",
     "copies": "export version view",
-    "recovery": "force remove answer wait",
-    "claims": "trust trust",
+    "recovery": "wait+force offline+wait+wait+force+add online remove answer",
+    "claims": "add+trust wait+wait+trust",
     "restarts": "server.stop server.start server.start server.fill",
-    "disasters": "server.wipe server.delete answer wait",
-    "backups": "server.backup server.restore answer",
+    "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer",
+    "backups": "server.backup+add server.restore close+server.restore",
 }
-"""Each plan uses a random subset, so that rare actions also meet each other (swarm testing)."""
+"""Each plan uses a random subset, so that rare actions also meet each other (swarm testing).
+
+A `+` joins steps of one person that would seldom follow each other by chance.
+"""
 
 
 class Plan(NamedTuple):
@@ -53,11 +56,12 @@ def generate(seed: int) -> Plan:
     features = rng.sample(sorted(FEATURES), rng.randint(1, 4))
     actions = " ".join([_ALWAYS, *(FEATURES[name] for name in features)]).split()
     steps = [step for step in ("A.add", "B.open", "C.open") if rng.random() < 0.7]
-    for action in rng.choices(actions, k=rng.randint(6, 20)):
-        step = action
-        if "." not in action and action != "wait":
-            step = f"{rng.choice(PEOPLE)}.{action}{rng.randrange(4) or ''}"
-        steps.append(step + "!" * (rng.random() < 0.2))
+    for sequence in rng.choices(actions, k=rng.randint(5, 14)):
+        person = rng.choice(PEOPLE)
+        for action in sequence.split("+"):
+            is_complete = "." in action or action == "wait"
+            step = action if is_complete else f"{person}.{action}{rng.randrange(4) or ''}"
+            steps.append(step + "!" * (rng.random() < 0.2))
     kind = rng.choice(("kept", "kept", "devices"))
     return Plan(rng.choice(APPS), kind, rng.choice(("disk", "disk", "browser")), seed, tuple(steps))
 
