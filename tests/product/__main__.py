@@ -54,7 +54,9 @@ def run(plan: Plan) -> Outcome:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("plans", nargs="*", type=Plan.parse, help="run these, and show what happens")
+    parser.add_argument(
+        "plans", nargs="*", type=Plan.parse, help="run these, and show what happens"
+    )
     parser.add_argument("--first", type=int, default=0, help="the first seed")
     parser.add_argument("--seeds", type=int, default=100, help="how many plans to generate")
     parser.add_argument("--failures", type=int, default=1, help="stop after this many")
@@ -74,7 +76,9 @@ def main() -> int:
                 print(outcome.plan, *outcome.log, sep="\n")
             if outcome.promise:
                 failures.append(outcome)
-                print(f"BROKEN: {outcome.promise}: {outcome.evidence}\n  '{outcome.plan}'", flush=True)
+                print(
+                    f"BROKEN: {outcome.promise}: {outcome.evidence}\n  '{outcome.plan}'", flush=True
+                )
             if len(failures) == options.failures:
                 break
     with new_pool(1) as pool:

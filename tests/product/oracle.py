@@ -147,6 +147,14 @@ class Oracle:
         withdrawn = {text for text, fact in self._facts.items() if fact.is_withdrawn}
         return {text for text in facts if withdrawn.isdisjoint((text, text.partition(":")[0]))}
 
+    def check_remains(self, items: set[str]) -> None:
+        """Check the items that old links and old versions have, after the list was destroyed."""
+        self.limits["the list was destroyed"] += 1
+        for text in sorted(self.still_wanted(self._facts) - items):
+            fact = self._facts[text]
+            if ":" not in text and fact.was_saved and (fact.holders or not fact.is_at_risk):
+                raise BrokenPromise("nothing saved is lost", f"nobody can read {text}")
+
     def check_outcome(self, page: Element) -> None:
         """Check the list on which everybody has ended up."""
         for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, TypeVar
 
-from tests.product.oracle import BrokenPromise, Row, rows_of, saved_facts
+from tests.product.oracle import Row, rows_of, saved_facts
 from tests.product.world import Connectivity, Element
 
 if TYPE_CHECKING:
@@ -79,9 +79,7 @@ class Person:
         question = page.text_of("question-title") if button.name == "confirm" else ""
         if question.startswith("Delete"):  # It has warned that this is permanent.
             self._oracle.on_version_deleted(self.name)
-        if question.startswith(("Restore from", "Continue with", "Replace")) or (
-            button.name == "start-here"
-        ):
+        if question.startswith(("Restore from", "Continue with", "Replace")):
             self._story.is_forked = True
         await self.device.click(button)
         await self._story.wait(GLANCE)
@@ -186,7 +184,7 @@ class Person:
         if not page.find("confirm"):
             page = await self.app()
             buttons = [button for one in page.all(".banner") for button in one.all("<button")]
-            others = page.all("try-again") + page.all("start-here") + page.all(".retry")
+            others = page.all("try-again") + page.all(".retry")
             await self.click(pick(buttons + others, number))
         await self.press("cancel" if number == 3 else "confirm")
 
@@ -200,12 +198,15 @@ class Person:
         await self.press("confirm")
 
     async def do_link(self, _: int) -> None:
-        await self.app()
-        await self.press("invite", "new-link", "make-link")
+        await self._replace_link("new-link")
 
     async def do_kind(self, _: int) -> None:
+        await self._replace_link("change-kind")
+
+    async def _replace_link(self, button: str) -> None:
         await self.app()
-        await self.press("invite", "change-kind", "make-link")
+        if self.key == self._story.keys[-1]:  # Two successors of one link are two separate lists.
+            await self.press("invite", button, "make-link")
 
     async def do_own(self, _: int) -> None:
         """Open the owner link."""

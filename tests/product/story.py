@@ -13,15 +13,15 @@ from pathlib import Path
 from typing import Any, get_args
 
 from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
-from tests.product.person import GLANCE, Person, Unavailable
+from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
 from tests.product.world import Connectivity, Device, Element, World
 from wraft.keeper import cli
 from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.common.cluster_key import Kind, kind_of
+from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper.frames import room_of
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.keeper import view_key_of
 
 _STEP = re.compile(r"(?:(\w+)\.)?([a-z]+)(\d*)(!?)")
 
@@ -74,12 +74,13 @@ class Story:
             await person.do_free(0)
             await person.do_thaw(0)
             await person.do_open(0)
-        await self._converge()
+        if (await self._converge()).find("needs-sender"):
+            await self._check_destroyed()
+            return
         for person in self._people.values():
             await person.do_add(0)
         final = await self._converge()
-        if self.is_forked or kind_of(self.keys[-1]) is Kind.DEVICES:
-            self.oracle.on_disaster()
+        self._note_disasters()
         self.oracle.check_outcome(final)
         await self._check_viewers(final)
         await self._check_nothing_uploaded()
@@ -192,7 +193,9 @@ class Story:
 
         def has_list(page: Element) -> bool:
             is_saved = "Saved on a server" in page.text_of("saving")
-            return (is_saved and expected <= saved_facts(page)) or "made a new link for" in page.text
+            return (
+                is_saved and expected <= saved_facts(page)
+            ) or "made a new link for" in page.text
 
         newcomer = self.world.new_device()
         await newcomer.open(f"#{key}/")
@@ -215,7 +218,9 @@ class Story:
         await device.upload(text)
         expected = self.oracle.still_wanted(saved_facts(source))
         await self._expect(
-            device, lambda page: bool(page.find("saving")) and expected <= saved_facts(page), promise
+            device,
+            lambda page: bool(page.find("saving")) and expected <= saved_facts(page),
+            promise,
         )
         self.check_kind((device.fragment or "").strip("#/"), key)
         await device.close()
@@ -232,6 +237,23 @@ class Story:
             if kind_of(key) is Kind.DEVICES and room in stored:
                 raise BrokenPromise("private", "the keeper stores a devices-only list")
 
+    async def _check_destroyed(self) -> None:
+        """Nobody has the newest link's list. People must still be able to read what they had."""
+        readable = ""
+        for person in self._people.values():
+            for key in self.keys:
+                await person.visit(key)
+                await self.wait(_PAUSE)
+                readable += (await person.app()).text
+                for button in (await person.look()).all("save-old-version"):
+                    readable += await person.device.download(button) or ""
+        self._note_disasters()
+        self.oracle.check_remains(set(re.findall(r"item\d+", readable)))
+
+    def _note_disasters(self) -> None:
+        if self.is_forked or Kind.DEVICES in map(kind_of, self.keys):
+            self.oracle.on_disaster()
+
     async def _check_viewers(self, final: Element) -> None:
         def is_honest(page: Element) -> bool:
             is_live = "Changes appear" in page.text_of("view-state")
@@ -244,7 +266,7 @@ class Story:
     # --- the end ----------------------------------------------------------------------------------
 
     async def _converge(self) -> Element:
-        """Return the list once everybody has it, saved and with no banner left."""
+        """Return the list once everybody has it, saved and with no banner left, or nobody has."""
         people = list(self._people.values())
         for number in range(1, _ROUNDS):
             await self.wait(_PAUSE)
@@ -252,6 +274,8 @@ class Story:
             if all(map(_is_settled, pages)) and {one.key for one in people} == {self.keys[-1]}:
                 if all(saved_facts(page) == saved_facts(pages[0]) for page in pages):
                     return pages[0]
+            if number > _RECONNECT_TIME and all(page.find("needs-sender") for page in pages):
+                return pages[0]
             for person in people:
                 with suppress(Unavailable):
                     await person.follow_advice()
@@ -264,19 +288,32 @@ class Story:
         """Let one person make a decision that the group must agree on."""
         people = list(self._people.values())
         pages = [await person.look() for person in people]
-        # Those who have the version of the first person with a working list keep it.
-        kept = next((one for one in pages if one.text_of("saving").startswith("Saved")), pages[0])
-        for name in "switch-version", "copy-gone", "force-new-cluster", "start-here":
-            if is_patient and name in {"force-new-cluster", "start-here"}:
-                return
-            for person, page in reversed([*zip(people, pages, strict=True)]):
+        if any(page.find("split") for page in pages):
+            works = [page.text_of("saving").startswith("Saved") for page in pages]
+            await self._switch_to(people[works.index(any(works))])
+            return
+        decisions: list[Callable[[Person], Awaitable[None]]] = [
+            lambda person: person.press("copy-gone", "confirm"),
+            lambda person: person.do_force(0),
+        ]
+        for decide in decisions[: 1 if is_patient else None]:
+            for person in people:
                 with suppress(Unavailable):
-                    if name == "force-new-cluster":
-                        await person.do_force(0)
-                        return
-                    if page.find(name) and not (name == "switch-version" and page is kept):
-                        await person.press(name, *["confirm"] * (name != "start-here"))
-                        return
+                    await decide(person)
+                    return
+
+    async def _switch_to(self, chosen: Person) -> None:
+        """Switch the others to this person's version, one at a time, as the dialog says."""
+        others = [one for one in self._people.values() if one is not chosen]
+        for person in others:
+            await person.do_close(0)
+        for person in others:
+            await person.do_open(0)
+            await self.wait(_LONG_PAUSE)
+            with suppress(Unavailable):
+                await person.app()
+                await person.press("switch-version", "confirm")
+                await self.wait(_PAUSE)
 
 
 def _is_settled(page: Element) -> bool:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import defaultdict
 from dataclasses import dataclass, field
 from functools import cached_property
-from collections import defaultdict
 from typing import Any, Literal, Protocol
 
 Connectivity = Literal["online", "offline", "slow", "dead", "deaf"]

@@ -8,7 +8,6 @@ import asyncio
 import importlib
 import json
 import sys
-import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from functools import partial

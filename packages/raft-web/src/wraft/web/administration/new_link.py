@@ -71,6 +71,7 @@ class _Notes(Struct):
     next_key: str = ""  # of the link that this device has begun to make
     is_new: bool = False  # The user has yet to read that this is the new link.
     invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
+    is_adopted: bool = False  # A newer link has compared its data with this one's, as it is now.
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
 
 
@@ -93,6 +94,7 @@ class NewLink:
     :param keepers: this member's keeper transport; None if the site has no keepers
     :param keepers_of: creates a transport to the same keepers for another cluster key
     :param restart: stops the member, awaits its argument, and restarts with the newest link
+    :param adopt: see `OldVersions.adopt`
     """
 
     def __init__(
@@ -106,6 +108,7 @@ class NewLink:
         keepers: KeeperTransport | None,
         keepers_of: Callable[[str], KeeperTransport],
         restart: Callable[[Callable[[], Awaitable[None]]], None],
+        adopt: Callable[[ClusterStore], Awaitable[bool]],
     ) -> None:
         self._document = document
         self._store = store
@@ -115,7 +118,10 @@ class NewLink:
         self._keepers = keepers
         self._keepers_of = keepers_of
         self._restart = restart
+        self._adopt = adopt
         self._notes = store.load(LINK_NOTES, _Notes)
+        if self._notes.is_adopted:
+            self._note(is_adopted=False)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._initiator: str | None = None
         """The member that has closed this cluster."""
@@ -339,6 +345,20 @@ class NewLink:
             earlier = self._store.others(self._earlier.decode("latin-1").split()[:_MAX_EARLIER])
             self._presence.identity.inherit(earlier)
             self._left_behind = [one for one in earlier if self._queue_of(one).items()]
+            self._start("adopt", lambda: self._adopt_all(earlier))
+
+    async def _adopt_all(self, earlier: list[ClusterStore]) -> None:
+        """After a failure, the old link still has its data, and the next start tries again."""
+        for old in earlier:
+            if (notes := old.load(LINK_NOTES, _Notes)).is_adopted:
+                continue
+            with suppress(RaftError):
+                lock = await lock_member(old.app, old.name, old.name)
+                try:
+                    notes.is_adopted = await self._adopt(old)
+                    old.save(LINK_NOTES, notes)
+                finally:
+                    lock.release()
 
     async def _move(self) -> None:
         new = self._store.with_key(self._notes.next_key)

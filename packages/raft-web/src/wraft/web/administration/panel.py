@@ -89,7 +89,6 @@ class AfterStop(Enum):
 
     FORCE_NEW_CLUSTER = auto()  # make it the only member, with the data that it has
     REJOIN = auto()  # clear its data, and join as a new member
-    START = auto()  # clear its data, and start a cluster as a new member
 
 
 class AdministrationPanel:
@@ -236,10 +235,6 @@ class AdministrationPanel:
         """Open the panel at the offer of a new cluster."""
         self.is_open = True
         self._offer_requests += 1
-
-    def start_empty(self) -> None:
-        """Give up waiting for the data, and start a cluster with this key."""
-        self._restart(AfterStop.START)
 
     def _rejoin(self) -> None:
         """Join as a new member, asking first if this device's copy cannot be preserved."""

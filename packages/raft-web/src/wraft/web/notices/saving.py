@@ -186,6 +186,11 @@ MESSAGES: Final = (
         Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open."),
     ),
     Row(
+        "reaches its server only through its leader",
+        lambda now: now.lacks_servers,
+        Saving(Level.FRAGILE, "Saved via another device.", "The server is not connected."),
+    ),
+    Row(
         "reaches the majority only through its leader",
         lambda now: now.missing > 0,
         Saving(Level.FRAGILE, "Saved on {majority} devices or more."),

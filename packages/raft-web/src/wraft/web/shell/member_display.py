@@ -103,8 +103,8 @@ class MemberDisplay:
             self._show_opening()
 
     def _show_opening(self) -> None:
-        noun, start = self.document.settings.noun, self.panel.start_empty
-        self.document.show("opening", lambda: self._opening().view(noun, start))
+        noun = self.document.settings.noun
+        self.document.show("opening", lambda: self._opening().view(noun))
         self.document.show_screen("opening")
 
     def close(self) -> None:

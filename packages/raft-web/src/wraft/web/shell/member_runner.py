@@ -16,7 +16,6 @@ from wraft.core import (
     StorageInUse,
     is_keeper,
     name_of,
-    prepare_bootstrap,
 )
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.storage.localstorage import LocalStorage, free_space
@@ -27,7 +26,7 @@ from wraft.transport.common import (
 from wraft.transport.common.cluster_key import Kind
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
-from wraft.web.identity import Identity, make_owner
+from wraft.web.identity import Identity
 from wraft.web.internals import Internals
 from wraft.web.notices.connection import (
     ConnectionFailures,
@@ -200,6 +199,7 @@ class MemberRunner:
             keepers=keepers,
             keepers_of=self._keepers_of,
             restart=self._restart_after,
+            adopt=self._old_versions.adopt,
         )
         panel = AdministrationPanel(
             document,
@@ -248,10 +248,6 @@ class MemberRunner:
                 offer_new_link(store)
         else:
             await clear_cluster(store.area, store.browser, store.app, store.name)
-        if after_stop is AfterStop.START:
-            member = identify_member(self._document.window, None)
-            await prepare_bootstrap(store.open(member), member)
-            make_owner(store)
 
     # --- called by the shell --------------------------------------------------------------------
 

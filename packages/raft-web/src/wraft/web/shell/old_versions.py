@@ -194,15 +194,16 @@ class OldVersions:
         """Save today's version, and retire the discarded states that have nothing more to add."""
         self.daily.poll(state, status)
         is_current = status.leader and has_data(status) and not (status.error or status.state_error)
-        if self._missing is None or not is_current or status.applied_index <= self._compared_at:
+        if not is_current or status.applied_index <= self._compared_at:
             return
         versions = self._stored()
-        self._compared_at = status.applied_index if versions else inf
+        self._compared_at = status.applied_index if versions and self._missing else inf
         for version in versions:
             with suppress(Exception):  # The app's code may raise.
                 old = decode_file(version.text, self._store.app, self._make_state())
-                if not list(self._missing(state, old)):
+                if self._missing and not list(self._missing(state, old)):
                     self._retire(version.text)
+        self.draw()
 
     def _retire(self, file: str) -> None:
         for version in self._stored():
@@ -211,6 +212,22 @@ class OldVersions:
                 with suppress(Exception):  # JsException exists only inside Pyodide.
                     self.daily.add(file, time.time())
         self.draw()
+
+    async def adopt(self, old: ClusterStore) -> bool:
+        """Offer what this device has under an earlier link, and return whether all of it fits.
+
+        A device that never saw that link close may have changes that its closer lacked.
+        """
+        fits = True
+        for item in keys_under(old.area, old.item_key(OLD_VERSIONS)):
+            if self._store_version(str(old.area.getItem(item)), item.rpartition("/")[2]):
+                old.area.removeItem(item)
+            else:
+                fits = False
+        if self._missing and (state := await old.read_open_state(self._make_state())) is not None:
+            fits &= self._store_version(encode_file(old.app, state, old.kind), "replaced")
+        self._compared_at = 0
+        return fits
 
     def keep_corrupt(self, state: Any) -> None:
         """Keep a state before it is repaired.
@@ -244,18 +261,23 @@ class OldVersions:
         except Exception:  # noqa: BLE001  (the app's code)
             return False
         self._compared_at = inf  # The current state is the one that is about to be discarded.
-        stored = self._stored()
-        is_safe = text == nothing or any(text == one.text for one in stored)
-        if not is_safe and len(stored) < MAX_VERSIONS:
-            last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
-            with suppress(Exception):  # JsException exists only inside Pyodide.
-                self._store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
-                is_safe = True
+        is_safe = text == nothing or self._store_version(text, reason)
         if self._waived == reason:
             is_safe, self._waived = True, ""
         self._unstored = None if is_safe else _Version(reason, text)
         self.draw()
         return is_safe
+
+    def _store_version(self, text: str, reason: str) -> bool:
+        stored = self._stored()
+        if any(text == one.text for one in stored):
+            return True
+        if len(stored) < MAX_VERSIONS:
+            last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
+            with suppress(Exception):  # JsException exists only inside Pyodide.
+                self._store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
+                return True
+        return False
 
     def draw(self) -> None:
         """Show the banner if there is an old version, and the dialog if it is open."""

@@ -12,14 +12,13 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from wraft.core import RaftError, UnsupportedVersion, is_keeper
 from wraft.web import html as h
-from wraft.web.page.messages import button
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status
     from wraft.web.document import Document
 
 STUCK_AFTER: Final = 4.0
-"""Seconds after which the screen says that nobody has the data, and offers to start without."""
+"""Seconds after which the screen says that nobody has the data."""
 
 
 class Opening(NamedTuple):
@@ -27,28 +26,17 @@ class Opening(NamedTuple):
 
     message: str
     may_last: bool = False  # this step may take a long time
-    offers_start: bool = False  # nobody has the data, so the user may start with none
+    needs_sender: bool = False  # nobody here has the data
     is_error: bool = False  # of the connection
 
-    def view(self, noun: str, start: Callable[[], None] = lambda: None) -> h.Child:
-        """Return the screen. Its button calls `start`."""
+    def view(self, noun: str) -> h.Child:
+        """Return the screen."""
         why = h.a("Why?", href="../check/", target="_blank")
-        offer = h.div(
-            h.p("Keep this page open, and ask the sender of the link to open it, too."),
-            h.details(
-                h.summary(f"Is the {noun} permanently lost?", data_testid="permanently-lost"),
-                h.p(
-                    "You can start an empty one with this link. If somebody still has the old one, "
-                    "there are then two versions, and one of you must switch to the other.",
-                    class_="quiet",
-                ),
-                h.p(button(f"Start an empty {noun}", "start-here", start), class_="buttons"),
-            ),
-        )
+        advice = "Keep this page open, and ask the sender of the link to open it, too."
         return (
             h.p(self.message, role="status", data_testid="opening"),
             self.is_error and h.p(why, class_="buttons"),
-            self.offers_start and offer,
+            self.needs_sender and h.p(advice, data_testid="needs-sender"),
             self.may_last and h.p(h.a(f"Your {noun}s", href="#overview"), class_="buttons"),
         )
 
@@ -107,7 +95,9 @@ def describe_opening(
         f"The server does not have this {noun}. Somebody who has it must open it, and press "
         "“Restore it” if their page offers that."
     )
-    return Opening((lost if is_kept else _nobody_text(noun)) + waiting, may_last=True, offers_start=True)
+    return Opening(
+        (lost if is_kept else _nobody_text(noun)) + waiting, may_last=True, needs_sender=True
+    )
 
 
 def _nobody_text(noun: str) -> str:

@@ -20,7 +20,8 @@ from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
-from wraft.core import JournalDamaged, StorageError, prepare_bootstrap
+from wraft.core import JournalDamaged, Node, StorageError, prepare_bootstrap
+from wraft.core.memory import MemoryNetwork
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
 from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
@@ -121,6 +122,17 @@ class ClusterStore:
         except StorageError:
             await delete_cluster(self.area, self.browser, self.app, self.name)
             raise
+
+    async def read_open_state(self, empty: Any) -> Any:
+        """Replay the journal offline. Return None if there is none, or if the cluster is closed.
+
+        The caller must hold the cluster's lock. Raises whatever prevents a member from starting.
+        """
+        if (member := await self.find_member()) is None:
+            return None
+        storage, transport = self.open(member), MemoryNetwork().transport()
+        async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
+            return None if node.status().closed else node.state
 
     def item_key(self, item: str) -> str:
         """Return this cluster's key in local storage for one of the patterns above."""
@@ -339,7 +351,7 @@ def last_bookmark(area: Area, app: str) -> Bookmark | None:
 
 
 async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
-    """Remove the journals, votes, last view and bookmark of a cluster.
+    """Remove the journals, votes and last view of a cluster.
 
     Data that a new member in this browser needs is kept, as are old versions and the bookmark that
     leads to them. If interrupted, this can be called again.
@@ -350,8 +362,6 @@ async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> No
     localstorage.clear(area, app, name)
     await indexeddb.clear(browser, app, name)
     area.removeItem(_LAST_VIEW.format(app=app, name=name))
-    if not keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
-        area.removeItem(_BOOKMARK.format(app=app, name=name))
 
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
