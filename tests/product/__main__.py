@@ -79,6 +79,8 @@ def main() -> int:
                 print(
                     f"BROKEN: {outcome.promise}: {outcome.evidence}\n  '{outcome.plan}'", flush=True
                 )
+            elif passed % 100 == 0:
+                print(f"{passed} plans have passed", flush=True)
             if len(failures) == options.failures:
                 break
     with new_pool(1) as pool:

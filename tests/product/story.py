@@ -271,9 +271,10 @@ class Story:
         for number in range(1, _ROUNDS):
             await self.wait(_PAUSE)
             pages = [await person.look() for person in people]
-            if all(map(_is_settled, pages)) and {one.key for one in people} == {self.keys[-1]}:
-                if all(saved_facts(page) == saved_facts(pages[0]) for page in pages):
-                    return pages[0]
+            have_one_link = all(person.key == self.keys[-1] for person in people)
+            agree = all(saved_facts(page) == saved_facts(pages[0]) for page in pages)
+            if have_one_link and agree and all(map(_is_settled, pages)):
+                return pages[0]
             if number > _RECONNECT_TIME and all(page.find("needs-sender") for page in pages):
                 return pages[0]
             for person in people:

@@ -1,4 +1,4 @@
-"""What people can see and do. `virtual` implements it on a virtual clock, and `real` in Chromium."""
+"""What people can see and do. The package `virtual` implements it on a virtual clock."""
 
 from __future__ import annotations
 

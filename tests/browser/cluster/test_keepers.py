@@ -279,7 +279,7 @@ def test_sender_and_partner_are_told_if_the_keeper_is_away(make_world: MakeWorld
     world.keepers[0].process.kill()
     bob.open(world.link)
     expect(bob.by_id("opening")).to_contain_text("cannot be reached")
-    expect(bob.by_id("permanently-lost")).to_be_hidden()
+    expect(bob.by_id("needs-sender")).to_be_hidden()
     world.keepers[0].start()
     bob.expect_titles("One")
 

@@ -273,7 +273,7 @@ def test_a_link_shows_the_view_within_100_kb_and_keeps_what_is_typed_until_the_l
         wait_for(ben, "opening")
         assert 20_000 < ben.evaluate(ASKED_FOR_EARLIER) <= 100_000
         expect(ben.get_by_test_id("opening")).to_contain_text("Nobody who has this list is here")
-        expect(ben.get_by_test_id("permanently-lost")).to_be_in_viewport()
+        expect(ben.get_by_test_id("needs-sender")).to_be_in_viewport()
         expect(ben.locator("h1 button")).to_have_css(*UNREADABLE)
         expect(ben.locator(".new-todo")).not_to_have_css(*UNREADABLE)
         ben.keyboard.type("re")

@@ -1,7 +1,5 @@
 """A browser for the real shell: the modules `js` and `wraft_view`, and the job of `boot.mjs`."""
 
-# ruff: noqa: N802, N815  (the names are JavaScript's)
-
 from __future__ import annotations
 
 import asyncio
@@ -89,7 +87,7 @@ class _Location:
     def hash(self) -> str:
         return self._hash
 
-    @hash.setter
+    @hash.setter  # noqa: A003  (the name is JavaScript's)
     def hash(self, fragment: str) -> None:
         self._hash = fragment
         self._page.call_soon(self._page.dispatch, "hashchange")
@@ -302,6 +300,10 @@ def _page() -> _Page:
     return cast("_Page", CURRENT.get())
 
 
+async def _lock_member(*names: str, steal: bool = False) -> MemberLock:
+    return await _page().device.lock(*names, steal=steal)
+
+
 class _Global:
     """A global of JavaScript, such as `location`, in whichever page is running."""
 
@@ -336,6 +338,6 @@ def install() -> None:
     sys.modules.update(modules)
     patch = pytest.MonkeyPatch().setattr
     patch(localstorage, "local_area", lambda: _page().device.area)
-    patch(localstorage, "lock_member", lambda *names, **how: _page().device.lock(*names, **how))
+    patch(localstorage, "lock_member", _lock_member)
     patch(indexeddb, "this_browser", lambda: fake_browser(_page().device.databases))
     importlib.import_module("wraft.web.shell.shell")

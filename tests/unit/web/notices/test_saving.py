@@ -63,6 +63,11 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     (KEPT, "safe", "Saved on a server. You can close this page."),
     ({**KEPT, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**KEPT, "leader": None}, "fragile", "Connecting…"),
+    (
+        {**KEPT, "leader": "c", "connected": ("c",)},
+        "fragile",
+        "Saved via another device. The server is not connected.",
+    ),
     # A keeper is no device.
     (
         {**ALONE, "learners": ("@k",), "connected": ("@k",)},

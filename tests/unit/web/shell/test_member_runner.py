@@ -240,19 +240,15 @@ async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window
     )
 
 
-async def test_if_nobody_has_the_data_the_user_can_start_without() -> None:
+async def test_if_nobody_has_the_data_the_user_is_told_to_ask_the_sender() -> None:
     browser = Browser(target_size=3)
     task = await browser.run(bootstrap=False)
     assert browser.page.screen == "opening"
     browser.transport.introducer_state = "lost"
     await browser.shows("opening", "cannot be reached")
-    assert not browser.page.is_shown("start-here")
+    assert not browser.page.is_shown("needs-sender")
     browser.transport.introducer_state = "joined"
-    await browser.click("start-here")
-    assert await task is True, "the page must be loaded again"
-    browser.open()
-    task = await browser.run(bootstrap=False)
-    await browser.shows("members", "1 voter")
+    await browser.shows("needs-sender", "ask the sender")
     browser.runner.stop()
     await task
 
@@ -265,4 +261,5 @@ async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser)
     await window.until(lambda: window.databases.stored == {})
     # The new member belongs to the same person, and sends the changes that wait.
     kept = {"raft-person", f"raft-web-person/counter/{window.store.name}", change}
+    kept.add(f"raft-web/counter/{window.store.name}")  # the bookmark that leads to them
     await window.until(lambda: window.area.items.keys() == kept)

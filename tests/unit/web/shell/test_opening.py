@@ -20,7 +20,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
 
 
 @pytest.mark.parametrize(
-    "changes, others, sentence, offers_start",
+    "changes, others, sentence, needs_sender",
     [
         ({}, {"introducer": "connecting"}, "Connecting…", False),
         ({}, {"introducer": "lost", "error": "No network."}, "No network.", False),
@@ -56,9 +56,9 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
     ],
 )
 def test_the_user_learns_which_step_fails(
-    changes: dict[str, Any], others: dict[str, Any], sentence: str, offers_start: bool
+    changes: dict[str, Any], others: dict[str, Any], sentence: str, needs_sender: bool
 ) -> None:
     way = {"introducer": "joined", "peers": [], "error": "", "is_stuck": False, **others}
     found = describe_opening(make_status(**{**NEW, **changes}), noun="list", **way)
     assert sentence in found.message
-    assert found.offers_start is offers_start
+    assert found.needs_sender is needs_sender
