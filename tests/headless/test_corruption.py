@@ -49,7 +49,6 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
         last = leader.status["last_log_index"] + 1
         result = proposer.run("propose", text)
         wait_until(lambda: all(m.status["comparison"]["agreed_index"] >= last for m in members))
-        wait_until(lambda: leader.status["commit_index"] > last)  # the record
         return last, result
 
     propose_and_agree(leader, '"each process has another order for these words"')
@@ -60,9 +59,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
         doctor = member.call("doctor")
         assert doctor.code == 1
         for text in (doctor.out, member.call("status").out, member.log):
-            assert f"came to differ at one of the entries {entry - 1} to {entry}" in " ".join(
-                text.split()
-            )
+            assert f"came to differ at entry {entry}" in " ".join(text.split())
     assert not (leader.directory / "corrupt-first.json").exists()
     for member in followers:
         kept = json.loads((member.directory / "corrupt-first.json").read_text())
@@ -86,19 +83,31 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     member.program = tmp_path
     member.start_alone(*STEADY)
     member.run("propose", '"Tea"')
-    entry = 3  # after the configuration and the leader's first entry
-    wait_until(lambda: member.status["commit_index"] > entry)  # the record
+    other = new_cluster.member("b", state="words:Words")
+    other.program = tmp_path
+    other.start(*STEADY)
+    # A member records a digest before it compares it, and the next write makes that durable.
+    wait_until(lambda: member.status["comparison"]["agreed_index"])
+    other.kill()
+    member.run("propose", '"more"')
     member.kill()
 
     program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))
     member.start_without_waiting(*STEADY)
     wait_until(lambda: "does not reproduce the state" in member.log)
     doctor = " ".join(member.call("doctor").out.split())
-    assert f"entries 1 to {entry} does not reproduce" in doctor
-    assert f"--skip {entry + 1}" in doctor
+    assert "it differs in: words" in doctor
+    assert "--accept-replay" in doctor
     member.stop()
 
     program.write_text(PROGRAM)
     member.start()
     member.run("propose", '"more"')
     assert (member.status["state_error"], member.status["snapshot_index"]) == (None, 0)
+    member.kill()
+
+    program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))
+    member.start()
+    assert member.call("propose", '"more"').code
+    member.run("snapshot", "--accept-replay")
+    member.run("propose", '"more"')

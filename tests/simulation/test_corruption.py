@@ -28,4 +28,4 @@ def test_corrupt_states_are_found_and_repaired() -> None:
     counts = total_counts(range(60), PROFILES["corruption"])
     require(counts, ["nobody was right", "replay differed", "crash", "snapshots installed"])
     assert counts["repaired"] > 60
-    assert counts["stuck"] <= 2
+    assert not counts["stuck"]

@@ -132,4 +132,5 @@ def test_the_faults_of_a_profile_occur(name: str) -> None:
     require(counts, expected.events)
     for event, number in expected.more_than.items():
         assert counts[event] > number
+    assert counts["histories not judged"] <= 1
     assert counts["stuck"] <= expected.stuck

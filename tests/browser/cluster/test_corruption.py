@@ -9,7 +9,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.cluster.conftest import Cluster
-from tests.waiting import wait_until
 
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
@@ -44,19 +43,18 @@ def test_windows_with_a_random_state_say_so_and_offer_their_own(
 
 
 @pytest.mark.nightly
-def test_a_lone_window_does_not_show_a_replay_that_differs(windows: list[Window]) -> None:
+def test_a_lone_window_warns_of_a_replay_that_differs(windows: list[Window]) -> None:
     window = windows[0]
     window.app = "counter"
     window.start_cluster("")
     window.by_id("add-77").click()
     expect(window.by_id("total")).not_to_have_text("0")
-    # The configuration, the leader's first entry, the command, and the record of the digest.
-    wait_until(lambda: int(window.fact("durable-index")) >= 4)
+    expect(window.by_id("saving-message")).to_have_text("Saved on this device.")
     window.reload()
-    expect(window.by_id("opening")).to_contain_text("differently from how it was saved")
-    expect(window.by_id("saving-message")).to_have_text("The data cannot be shown.")
-    expect(window.by_id("total")).to_be_hidden()
-    window.by_id("stuck-options").click()
+    expect(window.by_id("problem")).to_contain_text("differently than last time")
+    expect(window.by_id("saving-message")).to_have_text("What you see may be wrong.")
+    expect(window.by_id("total")).to_be_visible()
+    window.by_id("accept-replay").click()
     window.by_id("confirm").click()
     expect(window.by_id("total")).to_be_visible()
     expect(window.by_id("saving-message")).to_have_text("Saved on this device.")

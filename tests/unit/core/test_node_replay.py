@@ -14,23 +14,18 @@ from tests.unit.core.cluster import QUICK
 from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
 from wraft.core import (
-    Config,
     Context,
     CorruptState,
     Node,
-    RaftError,
     Refused,
-    ReplayMismatch,
     StateFailed,
     Stopped,
-    Viewer,
     command,
 )
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.releases import releases_of
-from wraft.core.state_machine.sessions import RECORD_PREFIX
 from wraft.core.types import Entry
 
 RECORDED = 2 * QUICK.compare_interval
@@ -183,22 +178,24 @@ async def test_a_replay_that_differs_leaves_the_stored_data_alone(
 ) -> None:
     site = Site()
     await site.write(keepers=keepers, crashes=crashes)
-    for name in ("ann", "newcomer")[: 1 + keepers]:
-        async with site.run(Validating(), name) as node:
-            error = await mismatch(node)
-            assert f"replaying entries 1 to {len(site.log) - 1} does not reproduce" in error
+    for _ in range(2):
+        async with site.run(Validating()) as node:
+            error = str(node.status().state_error)
+            assert f"replaying entries 1 to {len(site.log)} does not reproduce" in error
             assert "start the program that wrote it" in error
             with pytest.raises(StateFailed):
                 await titles(node)
             with pytest.raises(StateFailed):
                 node.admin.take_snapshot()
-            with pytest.raises(RaftError):
-                await node.propose(Expenses.delete(9), timeout=5)
-        assert (await site.stored(name)).snapshot is None
+            with pytest.raises(StateFailed):
+                await node.propose(Expenses.delete(1))
+            with pytest.raises(StateFailed):
+                await node.propose_many([Expenses.delete(1)])
+            await asyncio.sleep(RECORDED)
+        assert (await site.stored()).snapshot is None
     assert all(len([*one.storage.entries_from(1)]) >= len(site.log) for one in site.keepers)
-    for name in site.storages:
-        async with site.run(Expenses(), name) as node:
-            assert await titles(node) == ["Typo", "Hotel"]
+    async with site.run(Expenses()) as node:
+        assert await titles(node) == ["Typo", "Hotel"]
 
 
 @pytest.mark.parametrize(
@@ -217,15 +214,11 @@ async def test_a_changed_rule_is_found_whatever_else_has_changed(
 ) -> None:
     site = Site()
     await site.write()
-    viewer = Viewer(program())
-    viewer.apply(site.log)
     async with site.run(program()) as node:
         if difference:
             assert f"(it differs in: {difference})" in await mismatch(node)
-            assert isinstance(viewer.error, ReplayMismatch)
         else:
             await node.read(lambda _: None)
-            assert (viewer.error, viewer.index) == (None, len(site.log))
 
 
 async def test_a_command_may_stop_failing_if_the_state_stays_the_same() -> None:
@@ -259,7 +252,7 @@ async def test_a_state_that_is_not_compared_is_checked_by_its_failures() -> None
         assert "which commands failed" in await mismatch(ann)
 
 
-async def test_a_crash_under_constant_load_names_the_entries_since_the_last_good_record() -> None:
+async def test_a_replay_is_checked_after_a_crash_under_constant_load() -> None:
     site = Site()
     async with site.run(Expenses()) as ann:
         await ann.propose(Expenses.save("Tea", 2026))
@@ -279,63 +272,53 @@ async def test_a_crash_under_constant_load_names_the_entries_since_the_last_good
     (typo,) = (entry.index for entry in log if b"year\x1a" in entry.data)
     async with site.run(Validating()) as ann:
         words = (await mismatch(ann)).split()
-    assert typo - 30 < int(words[2]) <= typo <= int(words[4]) < typo + 30
-
-
-@pytest.mark.parametrize("size, digests", [(1, 20), (300_000, 1)])
-async def test_a_replay_makes_few_digests(size: int, digests: int) -> None:
-    class Counted(Expenses):
-        calls: ClassVar[list[int]] = []
-
-        def compared(self) -> object:
-            self.calls.append(self.count)
-            return self.count, bytes(size)
-
-    site = Site()
-    site.config = Config(heartbeat_interval=1, election_timeout=2)
-    async with site.run(Counted()) as ann:
-        for _ in range(40):
-            await ann.propose(Expenses.save("Tea", 2026))
-            await asyncio.sleep(2 * RECORDED)
-    log = (await site.stored()).entries
-    assert sum(entry.data.startswith(RECORD_PREFIX) for entry in log) == 40
-    Counted.calls.clear()
-    Viewer(Counted()).apply(log)
-    assert (len(Counted.calls), Counted.calls[-1]) == (digests, 40)
-
-
-async def test_a_member_whose_replay_differs_takes_the_state_of_a_healthy_leader() -> None:
-    site = Site()
+    assert int(words[2]) <= typo <= int(words[4])
     async with site.run(Expenses()) as ann:
+        assert ann.status().state_error is None
+
+
+@pytest.mark.parametrize("edited, healthy", [("ann", "ben"), ("ben", "ann")])
+async def test_a_healthy_member_repairs_one_whose_replay_differs(edited: str, healthy: str) -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann, site.run(Expenses(), "ben"):
         await write(ann)
         await asyncio.sleep(RECORDED)
-        async with site.run(Validating(), "ben") as ben:
-            await mismatch(ben)
-            await eventually(lambda: ben.status().state_error is None)
-            assert await titles(ben) == ["Typo", "Hotel"]
-            reported = ben.status().comparison.mismatch
-            assert reported is not None
-            assert (reported.members, [copy.mismatch for copy in site.kept]) == (
-                ("ben",),
-                [reported],
-            )
-    async with site.run(Validating(), "ben") as ben:
-        assert (ben.state.items, ben.status().state_error) == (ann.state.items, None)
+        assert ann.status().voters == ("ann",)  # Ben needs her to lead, whatever her state is.
+    async with site.run(Validating(), edited) as node, site.run(Expenses(), healthy) as other:
+        await mismatch(node)
+        assert await titles(other) == ["Typo", "Hotel"]
+        await eventually(lambda: node.status().state_error is None)
+        assert await titles(node) == await titles(other) == ["Typo", "Hotel"]
+        (copy,) = site.kept
+        assert (copy.mismatch, copy.mismatch.members) == (
+            node.status().comparison.mismatch,
+            (edited,),
+        )
+    async with site.run(Validating(), edited) as node:
+        assert (node.state.items, node.status().state_error) == (other.state.items, None)
 
 
-async def test_skipping_the_record_accepts_the_replayed_state() -> None:
+async def test_if_every_replay_differs_accepting_one_is_enough() -> None:
     site = Site()
-    async with site.run(Expenses()) as ann:
+    async with site.run(Expenses()) as ann, site.run(Expenses(), "ben"):
         await write(ann)
         await asyncio.sleep(RECORDED)
-        await ann.propose(Expenses.save("Train", 2026))
-    async with site.run(Validating()) as ann:
-        await mismatch(ann)
-        stuck = ann.status().stuck_entry
-    await force_new_cluster(site.storages["ann"], "ann", others_are_lost=True, skip=[stuck])
     async with site.run(Validating()) as ann, site.run(Validating(), "ben") as ben:
-        assert await titles(ann) == await titles(ben) == ["Wrong", "Train"]
-        assert not site.kept
+        await asyncio.sleep(RECORDED)
+        assert await mismatch(ann) == await mismatch(ben)
+        ben.admin.take_snapshot(accept_replay=True)
+        assert await titles(ben) == ["Wrong"]
+        await eventually(lambda: ann.status().state_error is None)
+    async with site.run(Validating()) as ann, site.run(Validating(), "ben") as ben:
+        assert await titles(ann) == await titles(ben) == ["Wrong"]
+
+
+async def test_skipping_an_entry_discards_the_digest() -> None:
+    site = Site()
+    await site.write()
+    await force_new_cluster(site.storages["ann"], "ann", others_are_lost=True, skip=[len(site.log)])
+    async with site.run(Expenses()) as ann:
+        assert await titles(ann) == ["Typo", "Wrong", "Hotel"]
 
 
 async def test_a_draft_neither_checks_nor_records() -> None:
@@ -347,6 +330,16 @@ async def test_a_draft_neither_checks_nor_records() -> None:
     await site.write()
     async with site.run(Draft()) as ann:
         assert await titles(ann) == ["Wrong"]
-        last = ann.status().last_log_index
         await asyncio.sleep(RECORDED)
-        assert ann.status().last_log_index == last
+        assert (await site.stored()).digest.index == len(site.log)
+
+
+async def test_a_lone_member_that_modifies_its_state_stops_nobody_else() -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await site.keep(ann, 1)
+        await write(ann)
+        (await ann.read(lambda state: state.items)).popitem()
+        await asyncio.sleep(RECORDED)
+    async with site.run(Expenses(), "newcomer") as newcomer:
+        assert await titles(newcomer) == ["Typo", "Hotel"]

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from wraft.core import CorruptState, RaftError, StateFailed
 from wraft.core.driver.corruption import CorruptionCheck, judge
-from wraft.core.state_machine.sessions import RECORD_PREFIX
 from wraft.core.wire.messages import DigestReply
 from wraft.testing import Profile
 from wraft.testing.simulation.cluster import SimulatedCluster
@@ -30,7 +29,7 @@ class Cluster:
 
     def __init__(self, program: type[Ledger] = StainedLedger, **settings: object) -> None:
         self.simulated = SimulatedCluster(1, replace(PROFILE, **settings))
-        self.simulated.counts["corrupted"] = 1
+        self.simulated.corrupted.update(self.simulated.members)
         self.members = self.simulated.members
         self.counts = self.simulated.counts
         self._names = iter(range(1, 10**6))
@@ -96,17 +95,18 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
     assert found == (list(right), sorted(replies.keys() - set(right)))
 
 
-def test_an_idle_cluster_compares_once_and_records_once() -> None:
+def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
     cluster = Cluster()
     cluster.write()
-    cluster.run(1)
+    cluster.run(2)
     raft, verdicts = cluster.members[cluster.leader].raft, cluster.counts["states agreed"]
     assert raft is not None
     last = raft.log.last_index
-    assert raft.log.entry(last).data.startswith(RECORD_PREFIX)
-    assert {cluster.check(name).comparison().agreed_index for name in cluster.members} == {last - 1}
+    records = [len(member.storage.records) for member in cluster.members.values()]
+    assert {cluster.check(name).comparison().agreed_index for name in cluster.members} == {last}
     cluster.run(100)
     assert (raft.log.last_index, cluster.counts["states agreed"]) == (last, verdicts)
+    assert [len(member.storage.records) for member in cluster.members.values()] == records
 
 
 @pytest.mark.parametrize("is_leader", [False, True])
@@ -176,22 +176,6 @@ def test_of_two_that_differ_neither_is_replaced_while_the_third_is_away() -> Non
     cluster.simulated.start(away)
     cluster.run(3)
     assert (cluster.ledger(good).stain, cluster.are_equal(), cluster.read(good)) == (1, True, None)
-
-
-def test_a_leader_that_could_be_outvoted_records_nothing() -> None:
-    cluster = Cluster()
-    cluster.write()
-    cluster.run(0.1)
-    cluster.ledger(cluster.leader).stain = 7
-    for name in cluster.followers:
-        cluster.simulated.crash(name)
-    cluster.run(0.25)  # It still leads, and has a round alone.
-    cluster.simulated.start(cluster.followers[0])
-    cluster.run(5)
-    cluster.simulated.start(cluster.followers[1])
-    cluster.run(5)
-    assert (cluster.ledger(cluster.leader).stain, cluster.are_equal()) == (1, True)
-    assert not cluster.counts["replay differed"]
 
 
 def test_a_large_state_is_compared_rarely() -> None:
@@ -270,3 +254,31 @@ def test_a_snapshot_of_its_own_is_compared_only_if_the_state_says_how() -> None:
         comparison = cluster.check(cluster.leader).comparison()
         assert (comparison.mismatch, comparison.agreed_index > 0) == (None, program is Compared)
         assert ("compared()" in str(comparison.error)) == (program is Own)
+
+
+def test_a_round_that_outlives_its_term_stops_nobody() -> None:
+    cluster = Cluster(config=replace(CONFIG, compare_interval=2))
+    first, (second, paused) = cluster.leader, cluster.followers
+
+    def transfer(to: str) -> None:
+        driver = cluster.members[cluster.leader].driver
+        assert driver is not None
+        driver.transfer_leadership(to, 1, lambda _: None)
+        cluster.until(lambda: list(cluster.simulated.leaders) == [to])
+        cluster.leader = to
+
+    cluster.write()
+    cluster.members[paused].pause()
+    cluster.until(lambda: cluster.check(first)._round)
+    cluster.run(0.1)
+    transfer(second)
+    cluster.write()
+    cluster.run(2.5)
+    transfer(first)
+    cluster.run(3)
+    for action in cluster.simulated.crash, cluster.simulated.start:
+        for name in cluster.members:
+            action(name)
+    cluster.run(3)
+    assert [cluster.read(name) for name in cluster.members] == [None] * 3
+    assert not cluster.counts["replay differed"]

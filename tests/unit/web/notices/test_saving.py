@@ -105,7 +105,7 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     (
         {"state_error": "It differs.", "comparison": Comparison(replay_differs=True)},
         "halted",
-        "The data cannot be shown. The app has an error.",
+        "What you see may be wrong. The app has an error.",
     ),
     ({"state_error": "Too new."}, "halted", "This page is out of date. Changes wait here."),
     (

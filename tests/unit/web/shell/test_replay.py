@@ -1,4 +1,4 @@
-"""A page never shows a state that differs from the one that was saved."""
+"""A page shows a state that may be wrong, but says so."""
 
 from typing import Any
 
@@ -22,40 +22,57 @@ def edit(monkeypatch: pytest.MonkeyPatch) -> Any:
 
 
 async def explains(device: Browser) -> None:
-    await device.shows("opening", "differently from how it was saved")
-    await device.shows("saving", "The data cannot be shown.")
-    assert device.page.screen == "opening"
+    await device.shows("problem", "differently than last time")
+    await device.shows("saving", "What you see may be wrong.")
+    assert (device.page.screen, device.app.member.state.total) == ("running", 14)
 
 
-async def test_it_explains_and_continues_only_after_a_yes(devices: Devices, edit: Any) -> None:
+async def test_it_warns_until_the_user_accepts_the_data(devices: Devices, edit: Any) -> None:
     device = await devices.add(bootstrap=True)
     await device.app.member.propose(Add(7))
     edit()
     await devices.reload(device)
+    await device.click("accept-replay")
     await explains(device)
-    assert "replaying entries 1 to" in device.page.text("problem")
-    await device.click("panel-toggle", "save-file")
-    assert "differently from how it was saved" in device.messages[-1]
-    await device.click("stuck-options")
-    assert device.runner._after_stop is None, "it asks first"
     await device.click("confirm")
-    await devices.restarts(device)
-    await device.until(lambda: device.page.screen == "running")
+    await device.shows("saving", "Saved")
+    await devices.reload(device)
+    await device.shows("saving", "Saved")
     assert await device.app.member.propose(Add(0)) == 14
 
 
-async def test_it_shows_the_app_once_another_device_has_given_it_the_data(
-    devices: Devices, edit: Any
-) -> None:
-    healthy = await devices.add(bootstrap=True)
+async def test_it_takes_the_data_of_a_healthy_device(devices: Devices, edit: Any) -> None:
+    await devices.add(bootstrap=True)
     device = await devices.add()
-    await devices.close(device)
-    await healthy.app.member.propose(Add(7))
-    last = healthy.app.member.status.last_log_index
-    await healthy.until(lambda: healthy.app.member.status.last_log_index > last)  # the record
+    await device.app.member.propose(Add(7))
     edit()
     await devices.reload(device)
     await explains(device)
-    await device.until(lambda: device.page.screen == "running")
-    assert device.app.member.state.total == 7
     await device.shows("saving", "Devices had different data.")
+    assert device.app.member.state.total == 7
+
+
+@pytest.mark.parametrize("fault", [None, "edited", "stuck"])
+async def test_it_asks_before_it_saves_a_file_that_may_be_wrong(
+    devices: Devices, edit: Any, monkeypatch: pytest.MonkeyPatch, fault: str | None
+) -> None:
+    class Stuck(Counter):
+        app_name = "Counter"
+
+        def apply(self, command: Add) -> int:  # type: ignore[override]  # it needs no context
+            raise MemoryError
+
+    files: list[str] = []
+    monkeypatch.setattr("wraft.web.document.Document.download", staticmethod(files.append))
+    device = await devices.add(bootstrap=True)
+    await device.app.member.propose(Add(7))
+    if fault == "edited":
+        edit()
+    elif fault == "stuck":
+        monkeypatch.setattr("tests.unit.web.shell.browser.Counter", Stuck)
+    await devices.reload(device)
+    await device.click("panel-toggle", "save-file")
+    if fault:
+        assert not files
+        await device.click("confirm")
+    assert len(files) == 1

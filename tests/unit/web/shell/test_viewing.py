@@ -9,9 +9,8 @@ from tests.unit.web.shell.browser import Add, Browser, Counter
 from wraft.core import Refused, Viewer
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Snapshot
-from wraft.core.state_machine.replay import encode_record
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import COMMAND, CONFIGURATION, NOOP, Entry, Release
+from wraft.core.types import CONFIGURATION, Entry, Release
 from wraft.transport.common.cluster_key import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
@@ -109,14 +108,6 @@ async def test_it_shows_nothing_that_it_cannot_apply(
 ) -> None:
     screen.keepers.has(1, **configuration)
     assert sentence in screen.error
-    assert screen.browser.page.screen == "error"
-
-
-async def test_it_does_not_show_a_replay_that_differs(screen: Screen) -> None:
-    screen.keepers.has(5)
-    record = encode_record(6, StateMachine(Counter(6)).digest())
-    screen.keepers.viewer.apply([Entry(6, 1, NOOP, b""), Entry(7, 1, COMMAND, record)])
-    assert "differently from how it was saved" in screen.error
     assert screen.browser.page.screen == "error"
 
 

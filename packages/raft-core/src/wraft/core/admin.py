@@ -267,20 +267,22 @@ class Admin:
             return False
         return driver.step_down()
 
-    def take_snapshot(self) -> None:
+    def take_snapshot(self, *, accept_replay: bool = False) -> None:
         """Take a snapshot of the state now, and compact the journal.
 
         Members also do this automatically: see ``Config.snapshot_entries``.
 
-        :raises StateFailed: the state cannot apply an entry
+        :param accept_replay: if this member's replay differed (``Status.comparison``), continue
+            with the state that it produced. The earlier state is then lost
+        :raises StateFailed: the state cannot apply an entry, or its replay differed
         :raises Stopped: this member is not running
         """
         driver = self._started()
         if driver.error is not None:
             raise Stopped(f"this member cannot take a snapshot: {driver.error}")
+        driver.request_snapshot(accept_replay=accept_replay)
         if driver.state_error is not None:
             raise StateFailed(driver.state_error)
-        driver.request_snapshot()
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Wait until a leader has reached a majority. Raises as ``Node.read`` does."""

@@ -140,6 +140,7 @@ class ClientPort:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.
 
         :raises Stopped: this member has stopped
+        :raises StateFailed: this member's replay differed
         """
         self._driver.propose_for(self._client, Proposed(request, data, state_version))
 

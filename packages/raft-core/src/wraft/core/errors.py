@@ -13,7 +13,6 @@ RaftError
 |   |-- Refused                the State refused the command, which is a normal outcome
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
-|   `-- ReplayMismatch         replaying the log yields a state that was never acknowledged
 |-- OutcomeUnknown             the command may or may not be applied
 |-- Stopped                    the member is not running
 |   |-- Removed                it was removed from the cluster
@@ -150,13 +149,6 @@ class StateFailed(RaftError):
 
     If no member can apply the log, proposals fail with ``OutcomeUnknown``. They may be applied
     later, unless an operator skips their entry: see ``docs/how_to/skip_an_entry.md``.
-    """
-
-
-class ReplayMismatch(StateFailed):
-    """Replaying the log does not reproduce the state that was acknowledged.
-
-    The message names the entries. See ``docs/explanation/corruption.md``.
     """
 
 

@@ -263,6 +263,7 @@ class Node(Generic[Command, Result]):
         :raises Overloaded: too many requests are pending; nothing was proposed
         :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
         :raises TypeError: ``apply`` does not accept this command; nothing was proposed
+        :raises StateFailed: this member's replay differed; nothing was proposed
         :raises Stopped: this member is not running; nothing was proposed
         """
         # A future costs a third of an anyio.Event.
@@ -294,7 +295,8 @@ class Node(Generic[Command, Result]):
 
         ``done`` is called once, possibly before this returns. Exceptions from it are logged.
 
-        :raises Overloaded, TooLarge, Stopped, TypeError: see ``propose``; ``done`` is not called
+        :raises Overloaded, TooLarge, StateFailed, Stopped, TypeError: see ``propose``; ``done`` is
+            not called
         """
 
         def answer(outcome: Outcome | RaftError) -> None:

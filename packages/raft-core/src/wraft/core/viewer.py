@@ -33,8 +33,8 @@ class Viewer(Generic[S]):
         self.configuration = Configuration()
         """The configuration in effect at ``index``, which names the cluster and generation."""
         self.error: RaftError | None = None
-        """Why it has stopped: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``, such as
-        ``ReplayMismatch``. ``state`` may then be incomplete or wrong: do not show it.
+        """Why it has stopped: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``.
+        ``state`` may then be incomplete or wrong: do not show it.
         """
         self._machine: StateMachine[Any, Any] = StateMachine(state)
         self._empty = Snapshot(0, 0, 0, self.configuration, self._machine.snapshot())
@@ -73,12 +73,8 @@ class Viewer(Generic[S]):
         if self.error is not None:
             return
         try:
-            batch = tuple(entries)
-            records = self._machine.replay.select(batch)
-            for entry in batch:
+            for entry in entries:
                 if entry.index == self.index + 1:
-                    if self.index in records:
-                        self._machine.replay.check(records[self.index][1])
                     self._apply(entry)
             self._machine.update_state()
         except RaftError as error:

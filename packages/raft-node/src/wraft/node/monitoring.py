@@ -119,7 +119,7 @@ def _metrics_of_status(status: Status) -> Iterator[Metric]:
         ("recovering_members", "Known recovering members.", len(status.recovering_members)),
         ("other_clusters", "Connected peers of another cluster.", len(status.other_clusters)),
         ("state_version", "The version of the state in use.", status.state_version),
-        ("outdated", "1 if this member applies no entries.", int(status.state_error is not None)),
+        ("outdated", "1 if this member's state is unusable.", int(status.state_error is not None)),
         ("outdated_members", "Known outdated members.", len(status.outdated_members)),
         ("agreed_index", "The last entry after which states agreed.", comparison.agreed_index),
         ("corrupt", "1 if this member's state differs.", int(status.node_id in corrupt)),

@@ -77,16 +77,12 @@ class ApplyFailed(Struct, frozen=True):
 
 
 class SnapshotTaken(Struct, frozen=True):
-    """``data`` is the state after entry ``index``, which must be ``Raft.applied_index``.
-
-    With ``is_copy``, it is another member's state at a later entry, committed and durable here.
-    """
+    """``data`` is the state after entry ``index``, which must be ``Raft.applied_index``."""
 
     index: Index
     data: bytes
     keeps_trailing: bool = True
     """False if the entries were slow to apply, so that a peer is better off with the snapshot."""
-    is_copy: bool = False
 
 
 class PeersChanged(Struct, frozen=True):

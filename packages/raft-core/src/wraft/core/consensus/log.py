@@ -13,7 +13,7 @@ from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Entry, Index, NodeId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import InstallSnapshot
-from wraft.core.wire.records import Incarnation
+from wraft.core.wire.records import DigestRecord, Incarnation
 
 
 def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
@@ -274,5 +274,7 @@ class Restored(Struct):
     record_bytes: int = 0
     """The size of all records after the checkpoint."""
     checkpoint_bytes: int = 0
+    digest: DigestRecord | None = None
+    """The latest digest of an entry after the snapshot."""
     incarnation: Incarnation = Incarnation()
     """Whether the journal may lack acknowledged records, see ``extensions.amnesia``."""

@@ -23,17 +23,15 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     """Store a snapshot of this member's state, and compact the log.
 
     The snapshot is ignored if one from the leader replaced the state in the same step. After a
-    repair (``driver.corruption``), it replaces an existing snapshot at the same index. A member
-    that has stopped applying is repaired with a later snapshot, which it installs like a leader's.
+    repair (``driver.corruption``), it replaces an existing snapshot at the same index.
 
     :raises InvariantBroken: the snapshot covers an entry that this member has not applied
     """
     if item.index < (1 if raft.snapshot is None else raft.snapshot.index):
         return
     term = raft.log.term_at(item.index)
-    if term is None or item.index > (raft.commit_index if item.is_copy else raft.applied_index):
+    if term is None or item.index > raft.applied_index:
         raise InvariantBroken(f"entry {item.index} has a snapshot, but it is not applied here")
-    raft.versions.can_apply |= item.is_copy
     position, configuration = next(
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )

@@ -11,15 +11,8 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.remote_clients import RemoteClients
-from wraft.core.errors import (
-    MissingRelease,
-    RaftError,
-    ReplayMismatch,
-    StateFailed,
-    UnsupportedVersion,
-)
+from wraft.core.errors import MissingRelease, RaftError, StateFailed, UnsupportedVersion
 from wraft.core.journal.writer import ORDINARY_SECONDS, Compaction
-from wraft.core.state_machine.replay import Record
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import (
@@ -53,7 +46,8 @@ class Applier(Struct, frozen=True):
     def install(self, snapshot: Snapshot) -> None:
         """Replace the state, which may get this member past an entry that it could not apply."""
         machine = self.machine
-        machine.error, machine.stuck_entry, machine.missing_release = None, 0, 0
+        machine.error = machine.replay_error = None
+        machine.stuck_entry = machine.missing_release = 0
         try:
             install(snapshot, machine)
         except UnsupportedVersion as error:
@@ -69,18 +63,18 @@ class Applier(Struct, frozen=True):
         """Apply entries. ``proposers`` is ``Output.resolved``."""
         machine, clock = self.machine, self.clock
         remote: list[tuple[NodeId, Answer]] = []
-        records = machine.replay.select(entries)
         for entry in entries:
             try:
-                if records and entry.index - 1 in records:
-                    machine.replay.check(records[entry.index - 1][1])
                 if entry.kind != COMMAND and entry.kind != SKIPPED:  # noqa: PLR1714 - builds no tuple
                     _apply_configuration(entry, machine)
                     continue
                 started = clock()
                 client, first, outcomes = _apply_commands(entry, machine)
             except (UnsupportedVersion, StateFailed) as error:
-                self._stop_at(entry, error, records)
+                self._stop(
+                    entry.index - 1, f"entry {entry.index} cannot be applied: {error}", error
+                )
+                machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
                 break
             # In development each edit replays the log, which a snapshot would prevent.
             if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
@@ -111,17 +105,6 @@ class Applier(Struct, frozen=True):
             if self.machine.error is None:
                 self._stop(applied, str(error), error)
 
-    def _stop_at(
-        self, entry: Entry, error: RaftError, records: Mapping[Index, tuple[Index, Record]]
-    ) -> None:
-        applied = entry.index - 1
-        if isinstance(error, ReplayMismatch):
-            self._stop(applied, str(error), error)
-            self.machine.stuck_entry = records[applied][0]
-        else:
-            self._stop(applied, f"entry {entry.index} cannot be applied: {error}", error)
-            self.machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
-
     def _stop(self, applied: Index, message: str, error: RaftError) -> None:
         self.machine.error = message
         self.machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
@@ -130,7 +113,6 @@ class Applier(Struct, frozen=True):
 
 def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
     """:raises UnsupportedVersion: the snapshot cannot be read"""
-    machine.replay.on_snapshot(snapshot.index)
     machine.restore(snapshot.data, snapshot.configuration.state_version)
     machine.quota_bytes = snapshot.configuration.quota_bytes
 

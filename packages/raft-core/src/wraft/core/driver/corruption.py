@@ -9,9 +9,11 @@ sends its digest once it has applied exactly that entry, and the leader sends ev
 (``judge``). Any message may be lost, so the leader repeats rounds with backoff until one completes
 without finding a difference. It then stays quiet until the next change.
 
-**Records.** After a clean round, the leader appends its digest to the log, for members that replay
-it later (``state_machine.replay``). A member whose replay differs stops applying entries. If there
-is a leader, which still has the acknowledged state, the member is repaired like a corrupt one.
+**Replays.** Each member also records its digests in its own journal, and checks its replay against
+the latest one when it starts. If they differ, nobody knows which is right, so the member has no say
+in rounds, serves no clients and takes no snapshot, which would replace the log. It still applies
+entries and leads, because the others may need it. This lasts until it is repaired by a member
+without that doubt, or an operator accepts its state.
 
 **Repairs.** A corrupt member serves no linearizable reads. It fetches a copy of the state from a
 correct member (``driver.state_copies``), passes its own state to ``keep``, restores the copy, and
@@ -30,17 +32,14 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from wraft.core.consensus.effects import Input, Proposed, SnapshotTaken
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.apply import apply_again
 from wraft.core.driver.state_copies import StateCopies
 from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.state_machine.digest import Digest, is_compared
-from wraft.core.state_machine.replay import encode_record
-from wraft.core.state_machine.sessions import RECORD_PREFIX
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Entry, Index, NodeId, Term
+from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.messages import (
     DigestMessage,
     DigestReply,
@@ -48,6 +47,7 @@ from wraft.core.wire.messages import (
     DigestVerdict,
     StateChunk,
 )
+from wraft.core.wire.records import DigestRecord
 
 _log = logging.getLogger("wraft.core")
 
@@ -96,7 +96,7 @@ class Comparison(Struct, frozen=True):
     error: str | None = None
     """What prevents this member's state from being compared or repaired, or None."""
     replay_differs: bool = False
-    """Whether ``Status.state_error`` is a ``ReplayMismatch``. If so, do not show the state."""
+    """Whether ``Status.state_error`` says that the replay differed from the recorded digest."""
 
 
 class CorruptState(Struct, frozen=True):
@@ -146,8 +146,9 @@ class _Round(Struct):
 class CorruptionCheck(Timed):
     """One member's part in the rounds, and its repair.
 
+    :param recorded: the latest digest in the journal
     :param transmit: sends a message immediately
-    :param put: queues an input for the next step
+    :param record: writes the digest after an entry to the journal
     :param on_corrupt: called with the reason when this member must stop serving reads
     """
 
@@ -157,13 +158,17 @@ class CorruptionCheck(Timed):
         machine: StateMachine[Any, Any],
         copies: StateCopies,
         *,
+        recorded: DigestRecord | None,
         transmit: Callable[[NodeId, DigestMessage], None],
-        put: Callable[[Input], None],
+        record: Callable[[Index, Digest], None],
         clock: Callable[[], float],
         on_corrupt: Callable[[str], None],
     ) -> None:
-        self.stop_at: Index = 0
-        """Unless this is 0, call ``answer`` when the state has applied exactly this entry."""
+        # Code under development replays whatever it finds.
+        self._expected = None if machine.releases.is_draft else recorded
+        """What the replay must reproduce, until the first step has checked it."""
+        self.stop_at: Index = 0 if self._expected is None else self._expected.index
+        """Unless this is 0, call ``on_reached`` when the state has applied exactly this entry."""
         self.refusal: str | None = None
         """Why this member serves no linearizable reads, or None."""
         self.copy: StateChunk | None = None
@@ -183,7 +188,7 @@ class CorruptionCheck(Timed):
         self._machine = machine
         self._copies = copies
         self._transmit = transmit
-        self._put = put
+        self._record = record
         self._clock = clock
         self._on_corrupt = on_corrupt
         self._interval = raft.config.compare_interval
@@ -192,8 +197,11 @@ class CorruptionCheck(Timed):
         """The latest round in which this member was asked."""
         self._has_answered = False
         """Whether its digest in that round is of the current state and awaits a verdict."""
-        self._latest: Digest | None = None
-        """This member's digest in that round."""
+        self._replayed: Mismatch | None = None
+        """The entries that ``StateMachine.replay_error`` refers to."""
+        self._recorded = b""
+        """The value of the latest recorded digest."""
+        self._hashed_index: Index = 0
         self._hashed_at = raft.now
         self._pause = 0.0
         """The minimum seconds between digests, based on the cost of the latest one."""
@@ -203,7 +211,6 @@ class CorruptionCheck(Timed):
         # As a leader.
         self._round: _Round | None = None
         self._rounds = 0
-        self._recorded = b""
         self._repetitions = 0
         self._has_changed = False
         """Whether something has changed since the latest round began, so that another is due."""
@@ -215,7 +222,7 @@ class CorruptionCheck(Timed):
             self.mismatch,
             self.repairs,
             self.error,
-            replay_differs=self._machine.replay.mismatch is not None,
+            replay_differs=self._machine.error is None and self._machine.replay_error is not None,
         )
 
     def on_message(self, peer: NodeId, message: DigestMessage) -> None:
@@ -240,11 +247,9 @@ class CorruptionCheck(Timed):
 
     # --- the leader ------------------------------------------------------------------------------
 
-    def on_change(self, now: float, entries: Sequence[Entry] = ()) -> None:
+    def on_change(self, now: float) -> None:
         """Schedule a round, because entries were applied or the connected peers changed."""
         if not self._has_changed and self._raft.leadership is not None:
-            if len(entries) == 1 and entries[0].data.startswith(RECORD_PREFIX):
-                return
             self._has_changed = True
             if self._round is None:
                 self.wake_by(now + self._interval)
@@ -262,23 +267,15 @@ class CorruptionCheck(Timed):
             stored = 0 if raft.snapshot is None else len(raft.snapshot.data)
             self.wake_at(self._hashed_at + max(self._pause, stored / _BYTES_PER_SECOND))
             if now >= self.deadline:
-                # No member has applied more than this, and later entries follow the request.
-                self._begin_round(now, raft.log.last_index)
+                self._begin_round(now)
 
-    def record_before_stop(self) -> bool:
-        """Record the latest changes if no other member is left to. Return whether it tried."""
-        raft = self._raft
-        is_alone = not raft.configuration.replicas & raft.connected
-        if is_due := self.deadline < inf and is_alone and raft.leadership is not None:
-            self._begin_round(self._clock(), raft.applied_index)
-        return is_due
-
-    def _begin_round(self, now: float, index: Index) -> None:
+    def _begin_round(self, now: float) -> None:
         raft = self._raft
         self.deadline, self._has_changed = inf, False
         asked = (raft.configuration.replicas & raft.connected) | {raft.node_id}
         self._rounds += 1
-        request = DigestRequest(raft.term, self._rounds, index)
+        # No member has applied more than this, and later entries follow the request.
+        request = DigestRequest(raft.term, self._rounds, raft.log.last_index)
         self.wake_at(now + 2 * self._interval + self._pause / 10)
         self._round = _Round(request, asked)
         for member in sorted(asked - {raft.node_id}):
@@ -309,14 +306,12 @@ class CorruptionCheck(Timed):
         corrupt = tuple(sorted(member for _, wrong in judged.values() for member in wrong))
         agreed = min((replies[member].agreed_index for member in corrupt), default=0)
         term, number = _round_of(ended.request)
+        # A member whose replay differs has no digest and warns. Any healthy member can repair it.
+        healthy = {one for one, reply in replies.items() if reply.digest or not reply.warns}
+        sources = sorted(healthy.difference(corrupt))
         for member, reply in sorted(replies.items()):
-            right = tuple(judged[reply.layout][0]) if reply.digest else ()
-            self._send(member, DigestVerdict(term, number, right, corrupt, agreed))
-        if not corrupt and (own := replies.get(raft.node_id)) is not None:
-            # Do not record a digest that the other voters could still outvote.
-            agreeing = programs[own.layout] if own.digest else replies
-            if not voters or 2 * len(voters & agreeing.keys()) > len(voters):
-                self._record(ended.request.index)
+            right = judged[reply.layout][0] if reply.digest else sources if reply.warns else ()
+            self._send(member, DigestVerdict(term, number, tuple(right), corrupt, agreed))
         # Verdicts can be lost, so repeat the round while any member still reports corruption.
         warns = corrupt or any(reply.warns for reply in replies.values())
         is_settled = len(replies) == len(ended.asked) and not warns
@@ -327,14 +322,35 @@ class CorruptionCheck(Timed):
         else:
             self.wake_at(inf if is_settled else self._clock() + wait)
 
-    def _record(self, index: Index) -> None:
-        digest, machine = self._latest, self._machine
-        is_needed = machine.replay.is_enabled and machine.sessions.command_count
-        if is_needed and digest is not None and digest.value != self._recorded:
-            self._recorded = digest.value
-            self._put(Proposed(0, encode_record(index, digest)))
-
     # --- every member ----------------------------------------------------------------------------
+
+    def on_reached(self, index: Index) -> None:
+        """Handle the state after entry ``index``, which was ``stop_at``."""
+        expected, self._expected = self._expected, None
+        if expected is not None and expected.index == index:
+            self._check_replay(expected)
+        self._answer()
+
+    def _check_replay(self, expected: DigestRecord) -> None:
+        raft, machine = self._raft, self._machine
+        if (digest := self._digest(expected.index)) is None:
+            return
+        if fields := digest.differences(expected.parts, expected.failed_count):
+            first = 1 if raft.snapshot is None else raft.snapshot.index + 1
+            self._replayed = Mismatch((raft.node_id,), first, expected.index)
+            machine.replay_error = (
+                f"replaying entries {first} to {expected.index} does not reproduce the state that "
+                f"this member had (it differs in: {', '.join(fields)}). A command was edited or is "
+                "not deterministic, or other code modified the State. The log is intact: start the "
+                "program that wrote it, or accept the new state with `wraft snapshot "
+                "--accept-replay` or `Admin.take_snapshot(accept_replay=True)`"
+            )
+            _log.error("member %s: %s", raft.node_id, machine.replay_error)
+
+    def record_before_stop(self) -> None:
+        """Record the changes since the latest round. Call this between steps."""
+        if self._raft.applied_index > self._hashed_index:
+            self._record_digest(self._raft.applied_index)
 
     def _on_request(self, request: DigestRequest) -> None:
         if self._request is not None and _round_of(request) <= _round_of(self._request):
@@ -343,26 +359,37 @@ class CorruptionCheck(Timed):
         applied = self._raft.applied_index
         self.stop_at = request.index if request.index >= applied else 0
         if request.index == applied or self._machine.error is not None:
-            self.answer()
+            self._answer()
 
-    def answer(self) -> None:
+    def _answer(self) -> None:
         """Send the digest of the state, which has applied ``stop_at`` and nothing after it."""
         request, raft = self._request, self._raft
         self.stop_at = 0
         if request is None or request.leader_term != raft.term or raft.leader is None:
             return
-        digest = self._latest = self._digest()
+        digest = self._record_digest(request.index)
         layout, value = (digest.layout, digest.value) if digest and digest.has_state else (b"", b"")
         self._has_answered = True
-        warns = bool(self.corrupt_members or self._machine.replay.mismatch)
+        warns = bool(self.corrupt_members or self._machine.replay_error)
         reply = DigestReply(*_round_of(request), layout, value, self._agreed_index, warns)
         self._send(raft.leader, reply)
 
-    def _digest(self) -> Digest | None:
+    def _record_digest(self, index: Index) -> Digest | None:
+        """Record and return the digest of the state, which has applied exactly this entry."""
         machine = self._machine
         # A newer program's additions are not in use yet, and an older one's snapshot lacks them.
         is_ahead = machine.version < machine.supported_version
-        if machine.error is not None or is_ahead:
+        if is_ahead or machine.replay_error or (digest := self._digest(index)) is None:
+            return None
+        is_needed = machine.sessions.command_count and not machine.releases.is_draft
+        if is_needed and digest.value != self._recorded:
+            self._recorded = digest.value
+            self._record(index, digest)
+        return digest
+
+    def _digest(self, index: Index) -> Digest | None:
+        machine, self._hashed_index = self._machine, index
+        if machine.error is not None:
             return None
         started, size = self._clock(), 0
         try:
@@ -392,13 +419,11 @@ class CorruptionCheck(Timed):
         if request is None or _round_of(verdict) != _round_of(request) or not self._has_answered:
             return
         self._has_answered = False
-        corrupt, replay, leader = verdict.corrupt, self._machine.replay, self._raft.leader
-        if replay.mismatch is not None and leader is not None and leader not in corrupt:
-            self._fetch((leader,), verdict.round)
+        corrupt = verdict.corrupt
+        if self._machine.replay_error:
+            self._fetch(verdict.right, verdict.round)
         if own in verdict.right:
             self.refusal = None
-            if leader in verdict.right:
-                replay.verified_index = request.index
             if len(verdict.right) > 1:
                 self._agreed_index = request.index
         elif self.refusal is not None and own not in corrupt:
@@ -460,16 +485,10 @@ class CorruptionCheck(Timed):
 
         :raises UnsupportedVersion: the state is lost, because it cannot restore its own snapshot
         """
-        raft, machine, copy, mismatch = self._raft, self._machine, self.copy, self.mismatch
-        if (replayed := machine.replay.mismatch) is None:
-            is_needed = self.refusal is not None and machine.error is None
-            reached = raft.applied_index
-        else:
-            mismatch = Mismatch((raft.node_id,), *replayed)
-            # Only a copy taken after the record is known to have passed its check.
-            is_needed = copy is not None and copy.index >= machine.stuck_entry
-            reached = min(raft.commit_index, raft.pending_writes.durable_index)
-        if copy is None or (is_needed and copy.index > reached):
+        raft, machine, copy = self._raft, self._machine, self.copy
+        mismatch = self._replayed if machine.replay_error else self.mismatch
+        is_needed = (self.refusal or machine.replay_error) and machine.error is None
+        if copy is None or (is_needed and copy.index > raft.applied_index):
             return False
         self.copy, self.is_repairing = None, False
         is_compacted = raft.snapshot is not None and raft.snapshot.index > copy.index
@@ -495,11 +514,9 @@ class CorruptionCheck(Timed):
             machine.quota_bytes = quota
             self._report(f"it cannot take the cluster's state: {error}")
             return False
-        if replayed is not None:
-            self.mismatch = mismatch
-            self._put(SnapshotTaken(copy.index, copy.data, is_copy=True))
+        self.mismatch = mismatch
         self.repairs += 1
-        self.refusal = self.error = None
+        self.refusal = self.error = machine.replay_error = None
         self.corrupt_members = tuple(each for each in self.corrupt_members if each != raft.node_id)
         self._agreed_index, self._has_answered = copy.index, False
         _log.warning("member %s has taken the cluster's state instead of its own", raft.node_id)

@@ -219,7 +219,8 @@ class Driver:
             machine,
             self.state_copies,
             transmit=self._outbox.transmit_direct,
-            put=self._enqueue,
+            recorded=restored.digest,
+            record=partial(self._journal.write_digest, done=partial(self._on_written, None)),
             clock=clock,
             on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
         )
@@ -254,8 +255,8 @@ class Driver:
 
     @property
     def state_error(self) -> str | None:
-        """Why this member has stopped applying entries, or None."""
-        return self._machine.error
+        """Why this member has stopped applying entries, or how its replay differed; or None."""
+        return self._machine.error or self._machine.replay_error
 
     @property
     def missing_release(self) -> int:
@@ -280,10 +281,11 @@ class Driver:
         """Propose an encoded command. ``done`` is called once, possibly before this returns.
 
         :param state_version: the version of the state that the command needs
-        :raises Overloaded, TooLarge, Stopped: nothing was proposed, and ``done`` is not called
+        :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
+            not called
         """
-        if self.error is not None:
-            self.require_running()
+        if self.error is not None or self._machine.replay_error:
+            self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
         proposals, in_use = self._proposals, self._machine.version
@@ -306,7 +308,7 @@ class Driver:
         sender: str = "",
     ) -> range:
         """Propose encoded commands in one entry. Otherwise like ``submit``."""
-        self.require_running()
+        self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
         proposals, in_use, now = self._proposals, self._machine.version, self.clock()
@@ -324,8 +326,9 @@ class Driver:
 
         :raises Stopped: this member has stopped
         :raises MalformedMessage: the batch names a member as its sender
+        :raises StateFailed: this member's replay differed
         """
-        self.require_running()
+        self._require_serving()
         if self._machine.takes_context and _names_sender(batch):
             raise MalformedMessage("a client that is not a member cannot name a sender")
         if len(self._inbox) >= MAX_PENDING or len(batch.data) > MAX_PROPOSAL_BYTES:
@@ -366,7 +369,7 @@ class Driver:
         """
         if self.error is not None:
             raise Stopped(f"this member takes no reads: {self.error}")
-        if reason := self._machine.error or self.corruption.refusal:
+        if reason := self._machine.error or self._machine.replay_error or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
         read = self._reads.add(done, now, timeout)
@@ -380,8 +383,10 @@ class Driver:
         """Do not call ``done`` of this read."""
         self._reads.forget(read)
 
-    def request_snapshot(self) -> None:
-        """Compact the journal into a snapshot as soon as possible."""
+    def request_snapshot(self, *, accept_replay: bool = False) -> None:
+        """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
+        if accept_replay:
+            self._machine.replay_error = None
         self.raft.wants_snapshot, self.is_routine = True, False
         self.tick()
 
@@ -390,8 +395,8 @@ class Driver:
 
         :raises StateFailed: the state lacks entries, or cannot be saved
         """
-        if self._machine.error is not None:
-            raise StateFailed(self._machine.error)
+        if self.state_error is not None:
+            raise StateFailed(self.state_error)
         try:
             return self._machine.snapshot()
         except Exception as error:  # `State.snapshot` is the user's code.
@@ -402,6 +407,11 @@ class Driver:
         if self.error is not None:
             kind = Removed if self.raft.removed else Stopped
             raise kind(f"this member takes no proposals: {self.error}")
+
+    def _require_serving(self) -> None:
+        self.require_running()
+        if self._machine.replay_error:  # The results would come from a state that may be wrong.
+            raise StateFailed(self._machine.replay_error)
 
     def add_advice(self, error: RaftError) -> RaftError:
         """Return this error, with advice if the cluster is closed or has not started yet."""
@@ -471,12 +481,12 @@ class Driver:
         """If this member is the leader, ask another voter to start an election.
 
         Returns whether a voter was asked. This is meant for a member that is about to stop, so it
-        also persists the commit index. In other cases, use ``transfer_leadership``.
+        also persists the commit index and a digest. In other cases, use ``transfer_leadership``.
         """
         was_leader = self.raft.role is Role.LEADER
-        if self.error is None and not self._pumping and self.corruption.record_before_stop():
-            self._pump()
         self.put(StepDown())
+        if self.error is None and not self._pumping:
+            self.corruption.record_before_stop()
         return was_leader and self.raft.role is not Role.LEADER
 
     def survey_logs(self) -> None:
@@ -783,7 +793,7 @@ class Driver:
             self._on_state_failed(machine.error)
         if machine.takes_context or self.raft.leadership is not None:
             self._update_timers()
-            corruption.on_change(self._now, entries)
+            corruption.on_change(self._now)
         is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
             self._take_snapshot()
@@ -791,14 +801,15 @@ class Driver:
             self.quota.check()
 
     def _apply_until_digest(self, out: Output) -> Sequence[Entry]:
-        """Apply up to the entry whose digest the leader wants, and return the rest."""
-        count = len(out.apply) - (self.raft.applied_index - self.corruption.stop_at)
+        """Apply up to the entry whose digest is needed, and return the rest."""
+        index = self.corruption.stop_at
+        count = len(out.apply) - (self.raft.applied_index - index)
         self.corruption.stop_at, self.is_routine = 0, False
         if count < (1 if out.install is None else 0):
             return out.apply
         if self._machine.error is None:
             self._applier.apply(out.apply[:count], out.resolved)
-        self.corruption.answer()
+        self.corruption.on_reached(index)
         return out.apply[count:]
 
     def _update_timers(self) -> None:
@@ -824,12 +835,14 @@ class Driver:
             reason = f"no member can apply the log, so this command may be applied later: {error}"
             self._proposals.fail_all(lambda: OutcomeUnknown(reason))
 
-    def _on_written(self, write: Write | Checkpoint, error: Exception | None) -> None:
+    def _on_written(self, write: Write | Checkpoint | None, error: Exception | None) -> None:
         if self.error is not None:
             return
         if error is not None:
             _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)
             self.halt(StorageFailed(f"the storage refused a write: {error}"))
+            return
+        if write is None:  # A digest, which nothing waits for.
             return
         if type(write) is Checkpoint:
             self.durable_snapshot_index = write.snapshot.index
@@ -848,8 +861,8 @@ class Driver:
         if self.corruption.is_repairing:
             return
         self.raft.wants_snapshot = False
-        if self._machine.error is not None:
-            return  # The state may be partly changed.
+        if self.state_error is not None:
+            return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.

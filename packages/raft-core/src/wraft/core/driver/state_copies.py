@@ -144,7 +144,7 @@ class StateCopies(Timed):
     def _make_copy(self, request: StateRequest) -> StateChunk:
         index, machine = self._raft.applied_index, self._machine
         # After an error, the state may contain a partly applied entry.
-        if index > request.newer_than and machine.error is None:
+        if index > request.newer_than and not (machine.error or machine.replay_error):
             try:
                 data = machine.snapshot()
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it

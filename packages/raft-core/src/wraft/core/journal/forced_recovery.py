@@ -27,7 +27,7 @@ from wraft.core.journal.startup import (
     drop_torn_record,
     latest_configuration,
 )
-from wraft.core.state_machine.sessions import RECORD_PREFIX, decode_session_commands
+from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.types import (
     COMMAND,
     CONFIGURATION,
@@ -190,8 +190,7 @@ async def force_new_cluster(
         journal apart. Defaults to this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, even if retried. Skipping an entry without commands drops the
-        timers that were due. Later entries are applied as usual. After a ``ReplayMismatch``, this
-        accepts whatever state the survivor's program replays
+        timers that were due. Later entries are applied as usual
     :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
     :param by: who requested this, as for ``Admin``
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
@@ -258,17 +257,10 @@ def _plan(
 
 
 def _log_with_skips(restored: Restored, skip: Collection[Index]) -> list[Entry]:
-    """Return the log from the first changed entry onwards, with these entries skipped.
-
-    Digest records are removed too, because the state is now whatever the survivor replays.
-    """
+    """Return the log from the first changed entry onwards, with these entries skipped."""
     if not skip:
         return []
     skipped = {index: _skipped(_entry_to_skip(restored, index)) for index in skip}
-    applied = 0 if restored.snapshot is None else restored.snapshot.index
-    for entry in restored.entries:
-        if entry.index > applied and entry.data.startswith(RECORD_PREFIX):
-            skipped[entry.index] = replace(entry, kind=NOOP, data=b"")
     rest = restored.entries[min(skipped) - restored.base_index - 1 :]
     return [skipped.get(entry.index, entry) for entry in rest]
 

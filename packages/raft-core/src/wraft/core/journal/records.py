@@ -17,6 +17,7 @@ from wraft.core.interfaces import Journal
 from wraft.core.types import CONFIGURATION, MAX_COUNT, Entry, NodeId, Release, Term, generation_of
 from wraft.core.wire.records import (
     CheckpointRecord,
+    DigestRecord,
     Identity,
     Incarnation,
     Record,
@@ -128,6 +129,8 @@ def restore(journal: Journal, node_id: NodeId) -> Restored:
             _apply_identity(restored, record)
         elif isinstance(record, Step):
             _apply_step(restored, log, record)
+        elif isinstance(record, DigestRecord):
+            _apply_digest(restored, log, record)
         else:
             raise JournalDamaged(f"record {number} of {count} is a checkpoint")
     restored.entries = log.slice(log.first_index, log.last_index + 1)
@@ -200,6 +203,8 @@ def _apply_step(restored: Restored, log: Log, record: Step) -> None:
         if record.truncate_from <= restored.commit_index and not is_forced:
             raise JournalDamaged(f"{name} removes committed entries")
         log.truncate_from(record.truncate_from)
+        if is_forced:  # Skipping an entry changes the state.
+            restored.digest = None
     try:
         log.append(record.entries)
     except InvariantBroken as error:
@@ -207,6 +212,15 @@ def _apply_step(restored: Restored, log: Log, record: Step) -> None:
     if record.commit_index > log.last_index:
         raise JournalDamaged(f"{name} commits entries that are missing")
     restored.commit_index = max(restored.commit_index, record.commit_index)
+
+
+def _apply_digest(restored: Restored, log: Log, record: DigestRecord) -> None:
+    if record.index > log.last_index:
+        raise JournalDamaged(f"record {record.sequence} has the digest of a missing entry")
+    if restored.snapshot is None or record.index > restored.snapshot.index:
+        restored.digest = record
+        # The entry was applied, so the first step replays it, before anybody can read the state.
+        restored.commit_index = max(restored.commit_index, record.index)
 
 
 def _apply_loss(restored: Restored, journal: Journal) -> None:

@@ -14,9 +14,10 @@ from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import BoundedStorage
 from wraft.core.journal.records import checkpoint_record, synced_record, write_record
+from wraft.core.state_machine.digest import Digest
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, Term
-from wraft.core.wire.records import Incarnation
+from wraft.core.wire.records import DigestRecord, Incarnation, encode_record
 
 Done: TypeAlias = Callable[[Exception | None], None]
 
@@ -56,6 +57,14 @@ class JournalWriter:
         self._sequence += 1
         record = synced_record(self._sequence, term, voted_for, new)
         self._storage.append(record, _ignore, sync=True)
+
+    def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
+        """Store the digest of the state after entry ``index``."""
+        self._sequence += 1
+        parts = digest.recorded_parts()
+        record = encode_record(DigestRecord(self._sequence, index, parts, digest.failed_count))
+        self.compaction.on_record(len(record))
+        self._storage.append(record, done, sync=False)
 
     def _replace(self, checkpoint: Checkpoint, done: Done) -> None:
         if checkpoint.sync:

@@ -113,8 +113,8 @@ class Status(Struct, frozen=True, kw_only=True):
     state_versions: dict[NodeId, int] = {}
     """The latest version that each member can apply, or 0 if unknown."""
     state_error: str | None = None
-    """Why this member has stopped applying entries, or None. While this is set, the member serves
-    no reads, but still stores entries and votes."""
+    """Why this member has stopped applying entries, or how its replay differed; or None. While
+    this is set, the member serves no reads, but still stores entries and votes."""
     missing_release: int = 0
     """The number of the app release that the cluster uses if this member lacks it, otherwise 0."""
     outdated_members: tuple[NodeId, ...] = ()

@@ -13,6 +13,7 @@ from hashlib import sha256
 from itertools import chain
 from operator import attrgetter
 from typing import Any, Final, get_origin
+from zlib import crc32
 
 import msgspec
 from msgspec import Struct, inspect
@@ -47,6 +48,20 @@ class Digest(Struct, frozen=True):
     """If False, the digest covers only the timers and counters (``is_compared``)."""
     failed_count: int
     """How many commands have failed. Not included in ``value``."""
+
+    def recorded_parts(self) -> dict[int, bytes]:
+        """Return ``parts`` keyed by checksums of their names, which can be long."""
+        return {crc32(name.encode()): value for name, value in self.parts.items()}
+
+    def differences(self, recorded: dict[int, bytes], failed_count: int) -> list[str]:
+        """Name the fields that differ from the ``recorded_parts`` of any version of the program."""
+        shared = {name: old for name in self.parts if (old := recorded.get(crc32(name.encode())))}
+        differing = {name.split()[0] for name in shared if shared[name] != self.parts[name]}
+        # Only a fallback, because a command may stop failing and still leave the same state.
+        is_partial = len(shared) < len(recorded) or not self.has_state
+        if is_partial and failed_count != self.failed_count:
+            differing.add("which commands failed")
+        return sorted(differing)
 
 
 def is_compared(state: object) -> bool:

@@ -107,9 +107,6 @@ _decoder = MsgpackDecoder(SessionCommands)
 NO_COMMANDS: Final = _encode(SessionCommands("", 0, 0, ()))
 """The data of an entry that only advances the time, so that timers fire."""
 
-RECORD_PREFIX: Final = _encode(("", 0, 0, (), 0, "", None))[:-1]
-"""The prefix of an entry that has no commands, but a ``replay.Record`` as an extra item."""
-
 
 def encode_session_commands(commands: SessionCommands) -> bytes:
     """Encode the data of a COMMAND entry."""

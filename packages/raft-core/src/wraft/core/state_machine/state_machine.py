@@ -33,13 +33,11 @@ from wraft.core.state_machine.introspection import (
     types_of_apply,
 )
 from wraft.core.state_machine.releases import releases_of
-from wraft.core.state_machine.replay import ReplayCheck
 from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
     MAX_RESULT_BYTES,
     OWNER,
-    RECORD_PREFIX,
     Outcome,
     SessionCommands,
     Sessions,
@@ -175,7 +173,6 @@ class StateMachine(Generic[Command, Result]):
         self.release: Release | None = None
         """The release that the log named most recently, or None in a cluster without releases."""
         self.encode_command: Callable[[Command], bytes] = self.own.encode_command
-        self.replay = ReplayCheck(self.digest, is_enabled=not self.releases.is_draft)
         self.sessions = Sessions(max_clients=max_clients)
         self.timeline = Timeline()
         self.app = app_name_of(state)
@@ -187,8 +184,10 @@ class StateMachine(Generic[Command, Result]):
         """The quota in effect for the next command."""
         self.error: str | None = None
         """Why this member cannot apply the next entry, or None."""
+        self.replay_error: str | None = None
+        """How the replay differed from the recorded digest (``driver.corruption``), or None."""
         self.stuck_entry: Index = 0
-        """The index of that entry if it has commands, which an operator can skip; otherwise 0."""
+        """The entry of ``error`` if it has commands, which an operator can skip; otherwise 0."""
         self.applying: list[Index] | memoryview = [0]
         """A single item: the index of the entry whose commands are being applied, or 0."""
         self.on_applied: Callable[[Command, Result], None] | None = None
@@ -270,8 +269,6 @@ class StateMachine(Generic[Command, Result]):
             raised something other than an ``Exception``, as ``sys.exit`` does
         """
         batch, timeline = decode_session_commands(data), self.timeline
-        if not batch.commands and data.startswith(RECORD_PREFIX):
-            return "", 0, []  # It must change nothing, or it would trigger another record.
         if time > timeline.now:  # noqa: PLR1730 - most entries have no time
             timeline.now = time
         if not batch.commands:  # The leader appended it to fire timers.

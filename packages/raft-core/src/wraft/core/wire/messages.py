@@ -486,7 +486,7 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     """The sender's digest, or empty if it has none. Only digests of one ``layout`` compare.
 
     ``agreed_index`` is the latest index at which the sender's state matched another member's.
-    ``warns`` means that the sender believes some member to be corrupt.
+    ``warns`` means that the sender believes some member to be corrupt, or that its replay differed.
     """
 
     leader_term: Term
@@ -501,7 +501,8 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
 class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     """Which members have the cluster's state in the receiver's layout, and which are corrupt.
 
-    ``corrupt`` covers all layouts, and ``agreed_index`` is the lowest among those members.
+    ``corrupt`` covers all layouts, and ``agreed_index`` is the lowest among those members. If
+    the receiver warned without a digest, ``right`` lists all members that could repair it.
     """
 
     leader_term: Term

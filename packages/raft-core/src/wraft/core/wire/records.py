@@ -79,7 +79,16 @@ class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
     incarnation: Incarnation | None = None
 
 
-Record: TypeAlias = Identity | Step | CheckpointRecord
+class DigestRecord(Struct, frozen=True, array_like=True, tag=3):
+    """This member's ``Digest`` after entry ``index``, against which it checks its next replay."""
+
+    sequence: int
+    index: Index
+    parts: dict[int, bytes]
+    failed_count: int
+
+
+Record: TypeAlias = Identity | Step | CheckpointRecord | DigestRecord
 
 
 # --- bytes ----------------------------------------------------------------------------------------

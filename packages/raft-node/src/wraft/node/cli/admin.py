@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import time
-from functools import partial
 from typing import Final
 
 from wraft.node.cli.status import roles
@@ -154,9 +153,18 @@ def transfer(options: argparse.Namespace) -> ExitCode:
     return write_result(options, f"{leader} is the leader now.", leader=leader)
 
 
-@subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT), writes=True)
+def _add_snapshot_arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--accept-replay",
+        action="store_true",
+        help="continue with a replayed state that differs from the earlier one, which is then lost",
+    )
+    add_request_options(parser, timeout=CHANGE_TIMEOUT)
+
+
+@subcommand("snapshot", _add_snapshot_arguments, writes=True)
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal with a snapshot."""
-    index = call_member(find_member(options), TakeSnapshot(options.timeout))
+    index = call_member(find_member(options), TakeSnapshot(options.timeout, options.accept_replay))
     text = f"Stored a snapshot of all entries up to {index}."
     return write_result(options, text, snapshot_index=index)

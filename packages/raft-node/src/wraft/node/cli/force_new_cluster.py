@@ -212,8 +212,7 @@ def _describe_skipping(survivor: Survivor) -> str:
         lines.append(
             f"The commands of entry {index} will fail, even if a member has acknowledged them:"
             if commands
-            else f"Entry {index} has no commands. The timers that were due then will not run. If "
-            "it records a state that the replay does not reproduce, that state is discarded."
+            else f"Entry {index} has no commands. The timers that were due then will not run."
         )
         lines += (f"  {_describe_command(command)}" for command in commands[:_SHOWN_COMMANDS])
         if len(commands) > _SHOWN_COMMANDS:

@@ -167,7 +167,10 @@ def check_versions(report: Report) -> Finding:
     if status.stuck_entry:
         return Finding("entry", str(status.state_error), skip_advice(status.stuck_entry))
     if status.state_error is not None:
-        return Finding("versions", status.state_error, "Update the program of this member.")
+        advice = "Update the program of this member."
+        if status.comparison.replay_differs:
+            advice = "If another member is healthy, wait for it to repair this one."
+        return Finding("versions", status.state_error, advice)
     errors = status.incompatible.items()
     if text := " ".join(f"{peer}: {error}" for peer, error in errors if not is_keeper(peer)):
         return Finding("versions", text, "Update the older program.")

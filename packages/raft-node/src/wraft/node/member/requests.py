@@ -295,11 +295,12 @@ class TakeSnapshot(Request[int], frozen=True):
     for_admins = True
 
     timeout: Seconds
+    accept_replay: bool = False
 
     async def run(self, member: AnyMember, _caller: Caller) -> int:
         node = member.node
         wanted = node.status().applied_index
-        node.admin.take_snapshot()
+        node.admin.take_snapshot(accept_replay=self.accept_replay)
         try:
             async with asyncio.timeout(self.timeout):
                 while (status := node.status()).snapshot_index < wanted:

@@ -274,10 +274,6 @@ class StateMachineSafety(Invariant):
         before = self._applied[generation - 1][: durable.base_index + 1]
         self._applied[generation] = [*before, *durable.entries]
 
-    def stopped_applying(self, node_id: NodeId, index: Index) -> None:
-        """Record that the member's state did not apply the entries after ``index``."""
-        self._positions[node_id] = (self._positions[node_id][0], index)
-
     def last_applied(self, durable: Durable) -> Index:
         """Return the index of the last entry of this journal that any member has applied."""
         applied = self._applied[generation_of(durable.term)]

@@ -84,6 +84,8 @@ class SimulatedCluster:
         )
         self.counts: Counter[str] = Counter()
         """How often each event has occurred."""
+        self.corrupted: set[NodeId] = set()
+        """The members whose states a fault has modified."""
         self.steps = 0
         """The total number of steps that the members have taken."""
         self.members: dict[NodeId, SimulatedMember] = {}
@@ -281,6 +283,7 @@ class SimulatedCluster:
         if self.profile.clone_every:
             self.clone_detection.started(raft)
         member.tick()
+        self._check_replay(name)
 
     def crash(self, name: NodeId, *, clean: bool = False) -> None:
         """Stop a member, if it is running.
@@ -422,7 +425,7 @@ class SimulatedCluster:
         self.counts["states agreed"] += len(verdict.right) > 1
         self.counts["states differed"] += bool(verdict.corrupt)
         self.counts["nobody was right"] += bool(verdict.corrupt) and not verdict.right
-        if verdict.corrupt and not self.counts["corrupted"]:
+        if verdict.corrupt and not self.corrupted:
             violation = InvariantViolated("no false alarm", f"nobody is corrupt, but {verdict}")
             self.violation = self.violation or violation
 
@@ -441,14 +444,11 @@ class SimulatedCluster:
         driver = self.members[name].driver
         if driver is not None and driver.corruption.comparison().replay_differs:
             self.counts["replay differed"] += 1
-            self.invariants.state_machine_safety.stopped_applying(name, driver.raft.applied_index)
-            if not self.counts["corrupted"]:
+            if name not in self.corrupted:
                 violation = InvariantViolated("no false alarm", f"{name}: {driver.state_error}")
                 self.violation = self.violation or violation
 
     def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
-        if not raft.versions.can_apply and ApplyFailed in map(type, inputs):
-            self._check_replay(raft.node_id)
         if self.profile.update_every:
             self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
             if raft.role is Role.LEADER and not raft.versions.can_apply:

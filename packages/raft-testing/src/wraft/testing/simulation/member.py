@@ -321,7 +321,10 @@ class SimulatedMember:
         command = self.ledger.command(name)
         data = self._machine.encode_command(command)
         version = self._machine.version_needed_by(command)
-        self.driver.submit(data, self.config.propose_timeout, done, version)
+        try:
+            self.driver.submit(data, self.config.propose_timeout, done, version)
+        except StateFailed as error:
+            done(error)
 
     def enqueue(self, name: int) -> None:
         """Append ``name`` to the ledger through the queue. The member must be running."""

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from wraft.core.interfaces import Journal
 from wraft.core.types import NodeId
-from wraft.core.wire.records import CheckpointRecord, Identity, Step, decode_record
+from wraft.core.wire.records import CheckpointRecord, DigestRecord, Identity, Step, decode_record
 from wraft.testing.invariants.base import Durable
 from wraft.testing.simulation.schedule import Schedule
 
@@ -142,7 +142,7 @@ class SimulatedStorage:
         if isinstance(decoded, Step):
             self.durable.add(decoded)
         else:
-            assert isinstance(decoded, Identity)
+            assert isinstance(decoded, Identity | DigestRecord)
 
     # --- crashes ----------------------------------------------------------------------------------
 

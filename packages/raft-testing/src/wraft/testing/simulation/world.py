@@ -141,6 +141,7 @@ class SimulatedWorld:
             cluster.crash(other)
         cluster.start(name)
         cluster.record("one member alone", name)
+        self.corruptions.accept_replay()
         self.writers.call(name)
         self._run_until(lambda: not self.writers.open, f"a write at {name} alone is acknowledged")
         self._start_all()
@@ -149,6 +150,7 @@ class SimulatedWorld:
         """Require the members to converge and serve their clients, now that faults have ended."""
         self._run_until(self._has_converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
+        self.corruptions.accept_replay()
         self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
         if self.cluster.profile.corrupt_every:
@@ -184,7 +186,7 @@ class SimulatedWorld:
         last_step = cluster.steps + _MAX_STEPS * limit_factor
         while not reached():
             if cluster.schedule.next_time > deadline or cluster.steps > last_step:
-                if cluster.intact_quorum.is_lost or self.corruptions.prevent_any_leader():
+                if cluster.intact_quorum.is_lost:
                     raise ClusterStuck
                 raise InvariantViolated(
                     "progress", f"not reached within {_MAX_SECONDS:g} s without faults: {goal}"

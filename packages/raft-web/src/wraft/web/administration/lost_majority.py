@@ -219,19 +219,13 @@ def new_cluster_question(status: Status) -> Question:
 
 
 def _skip_question(status: Status) -> Question:
-    if status.comparison.replay_differs:
-        title, confirm = "Use the data as this page reads it?", "Use it anyway"
-        effect = "Items may be missing or different, and deleted ones may be back. This is final."
-    else:
-        title, confirm = "Continue without this change?", "Drop the change"
-        effect = f"Change number {status.stuck_entry} is dropped, with any that were sent with it."
     lines = (
-        effect,
+        f"Change number {status.stuck_entry} is dropped, with any that were sent with it.",
         "The other devices ask to join this one again, and then send their pending changes.",
         *_losses(status),
         "Do this on one device only.",
     )
-    return Question(title, lines, confirm=confirm, cancel="Wait")
+    return Question("Continue without this change?", lines, "Drop the change", cancel="Wait")
 
 
 def _why(status: Status) -> str:

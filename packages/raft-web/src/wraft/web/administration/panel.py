@@ -149,10 +149,7 @@ class AdministrationPanel:
     def banners(self, status: Status) -> h.Child:
         """Return the banners that ask for a decision, or warn of a full storage."""
         document, lost = self._document, None
-        if self.majority.asks and status.comparison.replay_differs:
-            options = button("Use it anyway…", "stuck-options", self.ask_to_force)
-            lost = banner("stuck", "If the app will not be corrected:", options)
-        elif self.majority.asks and status.stuck_entry:
+        if self.majority.asks and status.stuck_entry:
             options = button("Continue without it…", "stuck-options", self._show_offer)
             lost = banner("stuck", "If reloading does not help, you can drop that change.", options)
         elif self.majority.asks:
@@ -196,7 +193,7 @@ class AdministrationPanel:
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_change)
         rows = h.dl(row.view() for row in (*facts, *storage_rows(estimate)))
         return h.div(
-            self.majority.offers and not status.comparison.replay_differs and self._offer(status),
+            self.majority.offers and self._offer(status),
             h.div(entries, estimate.persisted is False and keep, class_="entries"),
             h.details(
                 h.summary("For developers", data_testid="developers"),

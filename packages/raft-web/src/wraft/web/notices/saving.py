@@ -101,7 +101,7 @@ MESSAGES: Final = (
     Row(
         "the replay differs",
         lambda now: now.status.comparison.replay_differs,
-        Saving(Level.HALTED, "The data cannot be shown.", "The app has an error."),
+        Saving(Level.HALTED, "What you see may be wrong.", "The app has an error."),
     ),
     Row(
         "cannot apply the log",
@@ -327,17 +327,14 @@ def stopped_notice(status: Status) -> str:
     return f"This device has stopped: {why}.{others}{advice}"
 
 
-def replay_notice(noun: str) -> str:
-    """What a page says instead of showing a state that was never acknowledged."""
-    return (
-        f"This page reads the {noun} differently from how it was saved, so it cannot show it. "
-        "Nothing is lost. Tell whoever made the app, and reload when they have corrected it."
-    )
-
-
 def mismatch_notice(status: Status) -> str:
     """Explain a state mismatch to the user and the developer; "" if there was none."""
     comparison = status.comparison
+    if comparison.replay_differs:
+        return (
+            "This page reads the saved changes differently than last time. None of them is lost. "
+            "Tell whoever made the app: the browser's console has the details."
+        )
     if comparison.mismatch is None:
         return ""
     if status.node_id in comparison.corrupt_members:

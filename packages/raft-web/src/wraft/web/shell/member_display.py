@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from wraft.core import Removed
@@ -20,10 +21,9 @@ from wraft.web.notices.saving import (
     describe_saving,
     has_data,
     mismatch_notice,
-    replay_notice,
     stopped_notice,
 )
-from wraft.web.page.messages import banner, button, error_text, line
+from wraft.web.page.messages import Question, banner, button, error_text, line
 from wraft.web.shell.opening_screen import (
     STUCK_AFTER,
     BorrowedState,
@@ -77,8 +77,6 @@ class MemberDisplay:
         self._saving: Saving | None = None
         """What the bar says."""
         self._saved_title = ""
-        self._is_wrong = False
-        """Whether the app is hidden because its state differs from the one that was saved."""
         self._has_met_others = False
 
     def open(self, *, is_new: bool) -> None:
@@ -100,12 +98,9 @@ class MemberDisplay:
         self.new_link.announce(self.invitation.open)
         document.show("bar", self._view)
         if document.app is None:
-            self._show_opening()
-
-    def _show_opening(self) -> None:
-        noun, start = self.document.settings.noun, self.panel.start_empty
-        self.document.show("opening", lambda: self._opening().view(noun, start))
-        self.document.show_screen("opening")
+            noun, start = document.settings.noun, self.panel.start_empty
+            document.show("opening", lambda: self._opening().view(noun, start))
+            document.show_screen("opening")
 
     def close(self) -> None:
         """Stop drawing, because the member is stopping."""
@@ -137,8 +132,6 @@ class MemberDisplay:
             self.invitation.close()
         self.new_link.on_status(status)
         self.room.presence.update()
-        if status.comparison.replay_differs != self._is_wrong:
-            asyncio.get_running_loop().call_soon(self._choose_screen)
         self.document.redraw()
         self.document.refresh_app()
         self._check_newcomer_soon()
@@ -156,13 +149,8 @@ class MemberDisplay:
 
     def _choose_screen(self) -> None:
         """Show the app once there is data to show."""
-        document, was_wrong = self.document, self._is_wrong
-        self._is_wrong = self.node.status().comparison.replay_differs
-        if self._is_wrong:
-            self._show_opening()
-        elif was_wrong and document.app is not None:
-            document.show_screen("running")
-        elif document.app is None and (self._borrowed is None or self.room.borrowed is not None):
+        document = self.document
+        if document.app is None and (self._borrowed is None or self.room.borrowed is not None):
             known = self.store.find_bookmark()  # It keeps the title that it had before.
             self._save_bookmark(document.settings.title if known is None else known.title)
             document.show_app(self.page, self.room)
@@ -213,11 +201,29 @@ class MemberDisplay:
                     "note",
                 )
 
+    def _ask_to_accept_replay(self) -> None:
+        lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)
+        question = Question("Keep the data as you see it now?", lines, "Keep it", "Wait")
+        accept = partial(self.node.admin.take_snapshot, accept_replay=True)
+        self.document.dialog.ask(question, accept)
+
+    def _ask_to_save_file(self) -> None:
+        """Warn first if the state may be wrong, because people rely on a file as their backup."""
+        status = self.node.status()
+        is_corrupt = status.node_id in status.comparison.corrupt_members
+        is_behind = self.document.app is None or self._outdated_notice(status)
+        if status.state_error or is_corrupt or is_behind:
+            lines = (
+                f"This page cannot read the whole {self.document.settings.noun} correctly.",
+                "Items in the file may be missing or wrong. Keep your earlier files.",
+            )
+            question = Question("Save an incomplete file?", lines, "Save it anyway", "Cancel")
+            self.document.dialog.ask(question, self._save_file)
+        else:
+            self._save_file()
+
     def _save_file(self) -> None:
         """Save what the user sees, including pending changes, as the storage may be full."""
-        if self._is_wrong:
-            self.document.messages.show(replay_notice(self.document.settings.noun))
-            return
         try:
             text = encode_file(self.store.app, self.room.optimistic_state, self.store.kind)
         except Exception as error:  # noqa: BLE001  (the app's code)
@@ -229,7 +235,7 @@ class MemberDisplay:
 
     def status_messages(self) -> tuple[str, str]:
         """Return the saving status, and the most serious error or "", for a page to show."""
-        if self.document.app is None or self._is_wrong:
+        if self.document.app is None:
             return "", self._opening().message
         status, noun = self.node.status(), self.document.settings.noun
         saving = self._describe_saving(status)
@@ -267,7 +273,7 @@ class MemberDisplay:
         if status.removed_by_recovery or (status.state_error is None and error is None):
             return ""
         if status.comparison.replay_differs:
-            return f"For the app's developer: {status.state_error}."
+            return mismatch_notice(status)
         return outdated_notice(
             self.document.update,
             lacks_release=bool(status.missing_release) or isinstance(error, MissingRelease),
@@ -290,8 +296,6 @@ class MemberDisplay:
 
     def _opening(self) -> Opening:
         status, introducer = self.node.status(), self._introducer_state()
-        if self._is_wrong:
-            return Opening(replay_notice(self.document.settings.noun), may_last=True)
         if notice := self.new_link.notice(status) or self._outdated_notice(status):
             return Opening(notice, may_last=True)
         error = self._connection_error()
@@ -314,7 +318,7 @@ class MemberDisplay:
         """Return the bar at the lower edge, and the dialogs that it opens."""
         status, error = self.node.status(), self._connection_error()
         # Without the app there is nothing to say about its data, unless this device has stopped.
-        if self.document.app is None and status.error is None and not self._is_wrong:
+        if self.document.app is None and status.error is None:
             return None
         facts = status_rows(status, self.room.internals, self.transport)
         bar = h.section(
@@ -333,7 +337,7 @@ class MemberDisplay:
         return (
             h.a(f"Your {self.document.settings.noun}s", href="#overview", data_testid="overview"),
             button("Your name and colour…", "edit-person", self.room.presence.edit),
-            button("Save as a file", "save-file", self._save_file),
+            button("Save as a file", "save-file", self._ask_to_save_file),
             self.old_versions is not None
             and button("Earlier versions…", "earlier-versions", self.old_versions.open_dialog),
         )
@@ -353,13 +357,13 @@ class MemberDisplay:
         if not self._has_met_others:  # Nobody may be left to say that the link was replaced.
             advice += " If they have it open, ask whether they have a newer link."
         paused = h.p(h.span(advice, class_="quiet"), class_="banner calm", data_testid="paused")
+        accept = button("Keep it as it is…", "accept-replay", self._ask_to_accept_replay)
+        can_accept = status.comparison.replay_differs and status.error is None
         return (
             line("problem", notice, "banner halted", "alert"),
+            can_accept and banner("replay", "If the data looks right:", accept),
             connection,
-            is_alone
-            and not (error or self._is_wrong)
-            and self.new_link.can_make(status)
-            and paused,
+            is_alone and not error and self.new_link.can_make(status) and paused,
             self.panel.banners(status),
             self.new_link.banners(status, has_app=self.document.app is not None),
             self.keeping is not None and self._keeper_banner(status, self.keeping),

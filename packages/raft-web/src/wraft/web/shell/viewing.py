@@ -8,14 +8,13 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from wraft.core import RaftError, Refused, ReplayMismatch, Role, Status, Viewer, WrongApp
+from wraft.core import RaftError, Refused, Role, Status, Viewer, WrongApp
 from wraft.core.errors import MissingRelease
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
 from wraft.web.app import Commands, Person
 from wraft.web.identity import Directory
 from wraft.web.notices.errors import ErrorScreen, outdated_notice
-from wraft.web.notices.saving import replay_notice
 from wraft.web.shell.opening_screen import STUCK_AFTER, Opening
 from wraft.web.shell.window_member import BaseRoom
 
@@ -127,8 +126,6 @@ class Viewing:
                 "This link belongs to another app.", "Ask its sender for the whole link."
             )
         _log.warning("The data cannot be shown: %s", error)
-        if isinstance(error, ReplayMismatch):
-            return ErrorScreen(replay_notice(self._noun), f"For the app's developer: {error}.")
         return ErrorScreen(
             f"This version of the page cannot show the {self._noun} as it is now.",
             "Try again to get the newest version. If that does not help, tell the link's sender.",

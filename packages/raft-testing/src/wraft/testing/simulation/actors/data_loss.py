@@ -247,16 +247,16 @@ class Corruptions(Actor):
         assert isinstance(ledger, StainedLedger)
         ledger.stain += rng.randrange(1, 1000)
         self._cluster.record("corrupted", name)
+        self._cluster.corrupted.add(name)
 
-    def prevent_any_leader(self) -> bool:
-        """Whether every potential leader's replay differs, so that an operator must intervene."""
-        differs = [
-            driver.corruption.comparison().replay_differs
-            for name, member in self._cluster.members.items()
-            if (driver := member.driver) is not None
-            and (driver.raft.configuration.keepers or name in driver.raft.configuration.voters)
+    def accept_replay(self) -> None:
+        """Accept one member's replay, as an operator would, if no member is left to repair it."""
+        drivers = [
+            one.driver for one in self._cluster.members.values() if one.running and one.driver
         ]
-        return bool(differs) and all(differs)
+        if drivers and all(one.corruption.comparison().replay_differs for one in drivers):
+            self._cluster.record("replay accepted", drivers[0].raft.node_id)
+            drivers[0].request_snapshot(accept_replay=True)
 
     def are_repaired(self) -> bool:
         """Whether all members have the same state, and know it."""
