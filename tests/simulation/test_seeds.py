@@ -73,12 +73,11 @@ EXPECTED = {
             *("lost records", "snapshots installed", "change: done", "transfer: done"),
         ),
         {"clone": 80, "clone stopped": 40},
-        stuck=5,
+        stuck=3,
     ),
     "crowds": Expected(
         ("crash", "shutdown", "partition", "snapshots installed", "change: done"),
         {"exchanged voters": 40},
-        stuck=2,
     ),
     "everything": Expected(
         (

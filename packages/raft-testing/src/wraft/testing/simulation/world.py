@@ -32,7 +32,7 @@ _MAX_SECONDS = 60.0
 
 
 class ClusterStuck(Exception):
-    """Too many members are recovering to elect a leader. This does not count as a failure."""
+    """Too many members are recovering to elect a leader. Only safety is then required."""
 
 
 class SimulatedWorld:
@@ -96,6 +96,7 @@ class SimulatedWorld:
             self._require_progress()
         except ClusterStuck:
             self.cluster.counts["stuck"] += 1
+            _check_histories(self.cluster)
 
     def _heal(self) -> None:
         """End all faults, and restart the members that are not running."""
@@ -299,6 +300,11 @@ def check_states(cluster: SimulatedCluster) -> None:
             raise InvariantViolated(
                 "exactly once", f"{name} ends with other commands than the rest"
             )
+    _check_histories(cluster)
+
+
+def _check_histories(cluster: SimulatedCluster) -> None:
+    """Check what must hold even if the members have not converged."""
     _check_versions(cluster)
     _check_contexts(cluster)
     for history in cluster.histories:
