@@ -98,7 +98,7 @@ VERSION_BUGS = (
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "_take_snapshot",
-        "if self._machine.error is not None:",
+        "if self.state_error is not None:",
         "if False:",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",
@@ -106,8 +106,8 @@ VERSION_BUGS = (
     Bug(
         "a read sees a state that is out of date",
         "read",
-        "if reason := self._machine.error or self.corruption.refusal:",
-        "if False:",
+        "self._machine.error or self._machine.replay_error or self.corruption.refusal:",
+        "None:",
         (),
         shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",
     ),

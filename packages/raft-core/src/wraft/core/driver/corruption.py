@@ -349,7 +349,7 @@ class CorruptionCheck(Timed):
 
     def record_before_stop(self) -> None:
         """Record the changes since the latest round. Call this between steps."""
-        if self._raft.applied_index > self._hashed_index:
+        if self._interval < inf and self._raft.applied_index > self._hashed_index:
             self._record_digest(self._raft.applied_index)
 
     def _on_request(self, request: DigestRequest) -> None:
