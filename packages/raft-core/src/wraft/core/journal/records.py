@@ -236,7 +236,7 @@ def _apply_loss(restored: Restored, journal: Journal) -> None:
 def _apply_synced(restored: Restored, data: bytes) -> None:
     """Restore term, vote and incarnation from the newest synced record."""
     record = _decode("the newest synced record", data)
-    if isinstance(record, Identity):
+    if isinstance(record, Identity | DigestRecord):
         return
     if record.term > restored.term:
         restored.term, restored.voted_for = record.term, record.voted_for
