@@ -73,12 +73,11 @@ EXPECTED = {
             *("lost records", "snapshots installed", "change: done", "transfer: done"),
         ),
         {"clone": 80, "clone stopped": 40},
-        stuck=5,
+        stuck=3,
     ),
     "crowds": Expected(
         ("crash", "shutdown", "partition", "snapshots installed", "change: done"),
         {"exchanged voters": 40},
-        stuck=2,
     ),
     "everything": Expected(
         (
@@ -132,4 +131,5 @@ def test_the_faults_of_a_profile_occur(name: str) -> None:
     require(counts, expected.events)
     for event, number in expected.more_than.items():
         assert counts[event] > number
+    assert counts["histories not judged"] <= 1
     assert counts["stuck"] <= expected.stuck

@@ -32,7 +32,7 @@ _MAX_SECONDS = 60.0
 
 
 class ClusterStuck(Exception):
-    """Too many members are recovering to elect a leader. This does not count as a failure."""
+    """Too many members are recovering to elect a leader. Only safety is then required."""
 
 
 class SimulatedWorld:
@@ -96,6 +96,7 @@ class SimulatedWorld:
             self._require_progress()
         except ClusterStuck:
             self.cluster.counts["stuck"] += 1
+            _check_histories(self.cluster)
 
     def _heal(self) -> None:
         """End all faults, and restart the members that are not running."""
@@ -141,6 +142,7 @@ class SimulatedWorld:
             cluster.crash(other)
         cluster.start(name)
         cluster.record("one member alone", name)
+        self.corruptions.accept_replay()
         self.writers.call(name)
         self._run_until(lambda: not self.writers.open, f"a write at {name} alone is acknowledged")
         self._start_all()
@@ -149,6 +151,7 @@ class SimulatedWorld:
         """Require the members to converge and serve their clients, now that faults have ended."""
         self._run_until(self._has_converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
+        self.corruptions.accept_replay()
         self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
         if self.cluster.profile.corrupt_every:
@@ -184,7 +187,7 @@ class SimulatedWorld:
         last_step = cluster.steps + _MAX_STEPS * limit_factor
         while not reached():
             if cluster.schedule.next_time > deadline or cluster.steps > last_step:
-                if cluster.intact_quorum.is_lost or self.corruptions.prevent_any_leader():
+                if cluster.intact_quorum.is_lost:
                     raise ClusterStuck
                 raise InvariantViolated(
                     "progress", f"not reached within {_MAX_SECONDS:g} s without faults: {goal}"
@@ -297,6 +300,11 @@ def check_states(cluster: SimulatedCluster) -> None:
             raise InvariantViolated(
                 "exactly once", f"{name} ends with other commands than the rest"
             )
+    _check_histories(cluster)
+
+
+def _check_histories(cluster: SimulatedCluster) -> None:
+    """Check what must hold even if the members have not converged."""
     _check_versions(cluster)
     _check_contexts(cluster)
     for history in cluster.histories:
