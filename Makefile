@@ -30,6 +30,7 @@ REPORT_TIME = trap 'echo "== make $@ took $$((SECONDS / 60)) min $$((SECONDS % 6
 TESTS ?= -m "not browser and not nightly"
 RUN_SEED := $(or $(SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 SEEDS ?= 100000
+PLANS ?= 1000
 BENCH ?=
 STEPS ?= 400
 PROFILE ?=
@@ -102,6 +103,7 @@ nightly: python npm browser relays hosts servers ## run all remaining tests and 
 	@$(REPORT_TIME); failed=0; \
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
+	$(SUBMAKE) sim-product SEED=$(RUN_SEED) || failed=1; \
 	for profile in keepers stranded-keepers keeper-changes context; do \
 	    $(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \
@@ -155,6 +157,11 @@ sim: python ## run a long simulation: SEEDS=100000 histories of STEPS=400 steps,
 	@echo "== Simulating $(SEEDS) histories from seed $(RUN_SEED)"
 	@$(BIN)/python -u -m wraft.testing campaign --first $(RUN_SEED) --seeds $(SEEDS) --steps $(STEPS) \
 	    $(if $(PROFILE),--profile $(PROFILE))
+
+.PHONY: sim-product
+sim-product: python ## simulate people who use the pages: PLANS=1000, first SEED=
+	@echo "== Simulating $(PLANS) plans from seed $(RUN_SEED)"
+	@$(BIN)/python -m tests.product --first $(RUN_SEED) --seeds $(PLANS) --shrink
 
 .PHONY: spec
 spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODELS=, WITHOUT=

@@ -1,0 +1,70 @@
+"""Whatever people, devices and operators do, nothing saved is lost and no list gets stuck."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.mutants.planting import Checkout, Mutant
+from tools.harness.repository import ROOT
+
+pytestmark = pytest.mark.timeout(900)
+
+REGRESSIONS = Path(__file__).with_name("regressions.txt")
+
+BUGS = {
+    "nothing saved is lost": ("web/administration/panel.py", "if self._keep_copy():", "if True:"),
+    "nothing typed vanishes": (
+        "web/storage/cluster_store.py",
+        "return found.items()",
+        "return ()",
+    ),
+    "the page tells the truth": (
+        "web/notices/saving.py",
+        '"To share it, keep it open."',
+        "_MAY_CLOSE",
+    ),
+    "no dead end": ("web/shell/old_versions.py", "self._retire(version.text)", "pass"),
+    "no silent fork": ("web/administration/panel.py", "bool(status.other_clusters)", "False"),
+    "private": ("web/shell/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
+    "a copy is complete": (
+        "web/shell/member_display.py",
+        "self.room.optimistic_state",
+        "self.page.make_state()",
+    ),
+}
+"""For each promise, a bug that breaks it: the file, the right code and the wrong code."""
+
+
+def simulate(*arguments: str) -> None:
+    command = [sys.executable, "-m", "tests.product", "--jobs", "2", *arguments]
+    assert subprocess.run(command, cwd=ROOT, check=False).returncode == 0
+
+
+def planted_bug(promise: str) -> Mutant:
+    return Mutant(promise, test_random_plans_break_no_promise.__name__, *BUGS[promise])
+
+
+@pytest.mark.slow
+def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
+    simulate(*(line for line in REGRESSIONS.read_text().splitlines() if line[:1].isalpha()))
+
+
+@pytest.mark.slow
+def test_random_plans_break_no_promise() -> None:
+    simulate("--seeds", "150")
+
+
+@pytest.mark.parametrize("promise", BUGS)
+def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None:
+    compile(planted_bug(promise).source(), promise, "exec")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("promise", BUGS)
+def test_a_random_plan_finds_a_planted_bug(promise: str, tmp_path: Path) -> None:
+    checkout, bug = Checkout(tmp_path), planted_bug(promise)
+    with checkout.planted(bug):
+        _, output = checkout.pytest(f"tests/product/test_promises.py::{bug.test}")
+    assert f"BROKEN: {promise}" in output
