@@ -27,10 +27,10 @@ from benchmarks.introducer.servers import Process
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient, room_key
 from tools.harness.postgresql import Postgresql
+from wraft.cli.open_files import raise_file_limit
 from wraft.core.keeper import Keeper
 from wraft.core.types import COMMAND, Entry
 from wraft.core.wire.messages import AppendEntries, Header
-from wraft.introducer.cli import raise_file_limit
 from wraft.keeper import Limits
 from wraft.keeper.copies import Transaction
 from wraft.keeper.group_commit import SECONDS_IN_DAY, open_database

@@ -128,10 +128,15 @@ async def test_a_lack_of_open_files_is_logged_once() -> None:
             errors = (await process.stderr.readuntil(b"has too many open files")).decode()
         for one in idle:
             one.close()
-        async with connect(url, open_timeout=TIMEOUT):
+        async with connect(url, open_timeout=TIMEOUT) as silent:
+            silent.transport.pause_reading()  # The shutdown must outlast asyncio's retries.
+            idle = [socket.create_connection(("127.0.0.1", port)) for _ in range(200)]
             errors += (await stop(process))[1]
+            silent.transport.abort()
+        for one in idle:
+            one.close()
     assert errors.count("has too many open files") == 1
-    assert "out of system resource" not in errors  # as asyncio reports it each time
+    assert "Traceback" not in errors
 
 
 @pytest.mark.parametrize("option", ["--port", "--metrics-address"])

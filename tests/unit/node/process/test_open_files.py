@@ -2,7 +2,8 @@
 
 import resource
 
-from wraft.node.process.member_process import OPEN_FILES, raise_file_limit
+from wraft.cli.open_files import raise_file_limit
+from wraft.node.process.member_process import OPEN_FILES
 
 
 def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:
@@ -11,7 +12,7 @@ def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:
     try:
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))
         for _ in range(2):
-            raise_file_limit()
+            raise_file_limit(OPEN_FILES)
             assert resource.getrlimit(resource.RLIMIT_NOFILE) == (allowed, hard)
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, before)

@@ -12,10 +12,10 @@ import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
+from wraft.cli.open_files import OpenFileReports, raise_file_limit
 from wraft.introducer.client_address import THIS_MACHINE, parse_network
 from wraft.introducer.clients import BACKLOG
 from wraft.introducer.handshake import (
@@ -34,11 +34,6 @@ from wraft.introducer.websocket_server import (
     Server,
     Settings,
 )
-
-if sys.platform != "win32":  # Windows has no such limit
-    import resource
-
-logger = logging.getLogger("wraft.introducer")
 
 _OTHER_FILES = 64
 """File descriptors needed in addition to those for connections."""
@@ -71,8 +66,12 @@ def _announce(options: Options, server: Server) -> None:
 
 def run(program: str, options: Options, on_started: Callable[[Server], None]) -> int:
     """Like `main`, for parsed options. Error messages begin with `program`."""
+    handler = logging.StreamHandler()
+    handler.addFilter(OpenFileReports())
     logging.basicConfig(
-        level=options.log_level.upper(), format="%(asctime)s %(levelname)s %(message)s"
+        level=options.log_level.upper(),
+        format="%(asctime)s %(levelname)s %(message)s",
+        handlers=[handler],
     )
     _allow_connections(program, options.settings.limits.connections)
     try:
@@ -91,7 +90,6 @@ def run(program: str, options: Options, on_started: Callable[[Server], None]) ->
 async def _run(options: Options, on_started: Callable[[Server], None]) -> None:
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
-    loop.set_exception_handler(OpenFileReports())
     for number in (signal.SIGINT, signal.SIGTERM):
         with contextlib.suppress(NotImplementedError):
             loop.add_signal_handler(number, stop.set)
@@ -417,42 +415,3 @@ def _origin(text: str) -> str:
 
 
 # --- open files: each connection needs one -------------------------------------------------------
-
-
-_REPORT_SECONDS = 60.0
-
-
-class OpenFileReports:
-    """An event loop exception handler that reports file descriptor exhaustion once a minute.
-
-    asyncio would do it a thousand times a second, each time with a traceback.
-    """
-
-    def __init__(self) -> None:
-        self._next = 0.0
-
-    def __call__(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        """Report an uncaught exception."""
-        error = context.get("exception")
-        if not isinstance(error, OSError) or error.errno not in {errno.EMFILE, errno.ENFILE}:
-            loop.default_exception_handler(context)
-        elif loop.time() >= self._next:
-            self._next = loop.time() + _REPORT_SECONDS
-            logger.error("cannot accept clients: this process has too many open files (ulimit -n)")
-
-
-def raise_file_limit(wanted: int) -> int | None:
-    """Raise the limit of open files to `wanted`, or as far as the system allows.
-
-    :returns: the limit if it is below `wanted`, else None
-    """
-    if sys.platform == "win32":
-        return None
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft == resource.RLIM_INFINITY or soft >= wanted:
-        return None
-    reachable = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
-    with contextlib.suppress(OSError, ValueError):  # macOS has another limit besides
-        resource.setrlimit(resource.RLIMIT_NOFILE, (reachable, hard))
-    soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
-    return None if soft >= wanted else soft

@@ -9,6 +9,7 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
+from wraft.cli.open_files import raise_file_limit
 from wraft.core import Config
 from wraft.node.cli.subcommand import (
     INTRODUCER_VARIABLE,
@@ -25,7 +26,7 @@ from wraft.node.errors import ExitCode
 from wraft.node.member.network import DEFAULT_LISTEN, Network
 from wraft.node.member.state_loader import load_state
 from wraft.node.process import log
-from wraft.node.process.member_process import Settings, raise_file_limit, run_member
+from wraft.node.process.member_process import OPEN_FILES, Settings, run_member
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name
 from wraft.transport.keeper import is_keeper_address
 from wraft.transport.tcp import parse_address
@@ -174,7 +175,7 @@ def run(options: argparse.Namespace) -> ExitCode:
         config=_config(options),
         metrics_address=options.metrics_address,
     )
-    raise_file_limit()
+    raise_file_limit(OPEN_FILES)
     return asyncio.run(run_member(settings))
 
 

@@ -9,6 +9,7 @@ from typing import Any, Final, TextIO
 
 import msgspec
 
+from wraft.cli.open_files import OpenFileReports
 from wraft.core import NodeId
 from wraft.core.checks import printable
 from wraft.core.observability import events
@@ -59,6 +60,7 @@ def configure(level: str, *, as_json: bool, stream: TextIO | None = None) -> Non
     """
     handler = logging.StreamHandler(stream or sys.stderr)
     handler.setFormatter(JsonFormatter() if as_json else TextFormatter())
+    handler.addFilter(OpenFileReports())
     logging.basicConfig(level=level.upper(), handlers=[handler], force=True)
     for name in _NOISY:
         logging.getLogger(name).setLevel(logging.WARNING)

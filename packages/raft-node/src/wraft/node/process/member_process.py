@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-import resource
 import signal
 import tempfile
 from contextlib import AsyncExitStack, suppress
@@ -32,6 +31,9 @@ from wraft.node.stuck_entry import skip_advice
 
 REQUEST_GRACE: Final = 2.0
 """Seconds to finish responding to requests after the member has stopped."""
+
+OPEN_FILES: Final = 8192
+"""More than the number of client and unauthenticated connections that the TCP transport allows."""
 
 _log = logging.getLogger("wraft.node")
 
@@ -240,25 +242,6 @@ def _force_exit(seconds: float) -> None:
         extra={"fields": {"event": "StopTimedOut"}},
     )
     os._exit(ExitCode.FAILED)
-
-
-# --- open files -----------------------------------------------------------------------------------
-
-OPEN_FILES: Final = 8192
-"""More than the number of client and unauthenticated connections that the TCP transport allows."""
-
-
-def raise_file_limit(wanted: int = OPEN_FILES) -> None:
-    """Raise the limit to `wanted`, or as far as the system allows.
-
-    Many systems default to 1024, so clients could use up the files needed to reach other members.
-    """
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if hard != resource.RLIM_INFINITY:
-        wanted = min(wanted, hard)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        with suppress(OSError, ValueError):  # macOS has an additional limit.
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 # --- waiting for a disk that is full, read-only or not mounted ------------------------------------
