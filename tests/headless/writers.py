@@ -74,4 +74,5 @@ def writing(members: list[MemberProcess]) -> Iterator[Writers]:
         writers.stop()
     for member in members:
         store = json.loads(member.run("state"))["store"]
-        assert set(writers.acknowledged) <= store["entries"].keys()
+        lost = set(writers.acknowledged) - store["entries"].keys()
+        assert not lost, f"lost {sorted(lost)} of {len(writers.acknowledged)} writes"

@@ -77,9 +77,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a backup replaces a file",
         "test_a_backup_replaces_no_file_and_leaves_no_partial_one",
-        "node/cli/backup.py",
-        "os.link(draft.name, path)",
-        "path.unlink(missing_ok=True); os.link(draft.name, path)",
+        "node/data_directory.py",
+        "exist_ok=False",
+        "exist_ok=True",
     ),
     # Clients
     Mutant(

@@ -31,7 +31,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("status --key-file token", "the cluster key is invalid"),
         ("init --token-file token", "this command cannot be run with a token"),
         ("token create --key-file key", "specify at least one right"),
-        ("token create --admin --key-file key --out token", "--out: token cannot be created"),
+        ("token create --admin --key-file key --out token", "token already exists"),
     ],
 )
 def test_a_wrong_secret_is_named_and_not_shown(arguments: str, error: str) -> None:

@@ -172,6 +172,6 @@ def test_a_journal_without_an_identity_is_refused(tmp_path: Path) -> None:
 
 def test_an_identity_that_cannot_be_written_is_refused(tmp_path: Path) -> None:
     directory = DataDirectory.open(tmp_path, create=True)
-    (tmp_path / "member.new").mkdir()
+    (tmp_path / "member.json").mkdir()
     with pytest.raises(DataDirectoryRefused, match="cannot be written: Is a directory"):
         directory.save_identity(MEMBER)

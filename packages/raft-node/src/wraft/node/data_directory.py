@@ -15,9 +15,11 @@ import hashlib
 import os
 import re
 import socket
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Self
+from typing import TYPE_CHECKING, BinaryIO, Final, Self
 
 import msgspec
 
@@ -132,7 +134,7 @@ class DataDirectory:
         :raises DataDirectoryRefused: the file cannot be written
         """
         if self.identity != identity:
-            replace_file(self.path / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+            _write_json(self.path / _IDENTITY, identity)
             self.identity = identity
 
     def set_aside(self, identity: Identity) -> Path:
@@ -152,7 +154,7 @@ class DataDirectory:
         try:
             if self.journal.exists():
                 target.mkdir(mode=0o700, exist_ok=True)
-                replace_file(target / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+                _write_json(target / _IDENTITY, identity)
                 # Move the main journal file last, so that a retry picks the same target.
                 for file in sorted(self.path.glob(f"{JOURNAL}*"), reverse=True):
                     file.rename(target / file.name)
@@ -180,7 +182,7 @@ class DataDirectory:
             "snapshot": corrupt.data,
         }
         name = LATEST_CORRUPT if (self.path / FIRST_CORRUPT).exists() else FIRST_CORRUPT
-        replace_file(self.path / name, msgspec.json.encode(content) + b"\n")
+        _write_json(self.path / name, content)
 
     def close(self) -> None:
         """Release the lock. Idempotent."""
@@ -218,30 +220,35 @@ def read_identity(path: Path) -> Identity | None:
     return identity
 
 
-def replace_file(path: Path, data: bytes) -> None:
-    """Replace a file atomically, so that after a crash it has either the old or the new content."""
-    new = path.with_suffix(".new")
+def _write_json(path: Path, content: object) -> None:
+    with write_file(path, DataDirectoryRefused, replace=True) as file:
+        file.write(msgspec.json.encode(content) + b"\n")
+
+
+@contextmanager
+def write_file(
+    path: Path, failure: type[Exception], *, replace: bool = False
+) -> Iterator[BinaryIO]:
+    """Write a private file atomically and durably, or raise `failure`."""
+    from wraft.storage.sqlite import sync_directory  # noqa: PLC0415  clients start without it
+
+    draft = path.parent / f".wraft-{os.urandom(8).hex()}"
     try:
-        with new.open("wb") as file:
-            file.write(data)
+        if not replace and os.path.lexists(path):
+            raise failure(f"{path} already exists and will not be overwritten: use another name")
+        with open(draft, "xb", opener=partial(os.open, mode=0o600)) as file:
+            yield file
             file.flush()
             os.fsync(file.fileno())
-        new.replace(path)
+        if not replace:  # Claim the name. A hard link would too, but USB sticks have none.
+            path.touch(0o600, exist_ok=False)
+        draft.replace(path)
         sync_directory(path.parent)
     except OSError as error:
+        raise failure(f"{path} cannot be written: {error.strerror}") from error
+    finally:
         with suppress(OSError):
-            new.unlink(missing_ok=True)
-        raise DataDirectoryRefused(f"{path} cannot be written: {error.strerror}") from error
-
-
-def sync_directory(path: Path) -> None:
-    """Fsync a directory, to persist its entries. Raises `OSError`."""
-    if os.name != "nt":  # Windows cannot open a directory in this way.
-        directory = os.open(path, os.O_RDONLY)
-        try:
-            os.fsync(directory)
-        finally:
-            os.close(directory)
+            draft.unlink()
 
 
 _HOST_LENGTH: Final = 24

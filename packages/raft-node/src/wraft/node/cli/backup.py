@@ -12,7 +12,6 @@ import os
 from contextlib import closing
 from hashlib import sha256
 from pathlib import Path
-from tempfile import NamedTemporaryFile
 from typing import Final
 
 import msgspec
@@ -36,7 +35,7 @@ from wraft.node.cli.subcommand import (
     write_result,
 )
 from wraft.node.client.command_connection import call_member
-from wraft.node.data_directory import DataDirectory, Identity, default_name, sync_directory
+from wraft.node.data_directory import DataDirectory, Identity, default_name, write_file
 from wraft.node.errors import DataDirectoryRefused, ExitCode, NodeError
 from wraft.node.member.requests import BackupFile, TakeBackup
 from wraft.node.service.control_socket import describe_user
@@ -61,12 +60,10 @@ def _add_restore_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("backup", _add_backup_arguments, writes=True)
 def backup(options: argparse.Namespace) -> ExitCode:
     """Save every write that was acknowledged before this command."""
-    if os.path.lexists(options.file):
-        raise NodeError(
-            f"{options.file} already exists and will not be overwritten: use another name"
-        )
-    saved = call_member(find_member(options), TakeBackup(options.timeout))
-    _write(options.file, saved)
+    with write_file(options.file, NodeError) as file:
+        saved = call_member(find_member(options), TakeBackup(options.timeout))
+        body = msgspec.msgpack.encode(saved)
+        file.writelines((_HEADER, sha256(body).digest(), body))
     text = f"Saved the cluster {saved.cluster} to {options.file}."
     return write_result(options, text, cluster=saved.cluster, created=saved.created)
 
@@ -104,20 +101,6 @@ def restore(options: argparse.Namespace) -> ExitCode:
     )
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
     return write_result(options, text, member=node_id, state=saved.state, created=saved.created)
-
-
-def _write(path: Path, saved: BackupFile) -> None:
-    """Create the file atomically and durably."""
-    body = msgspec.msgpack.encode(saved)
-    try:
-        with NamedTemporaryFile(dir=path.parent, prefix=".wraft-") as draft:  # with mode 0o600
-            draft.writelines((_HEADER, sha256(body).digest(), body))
-            draft.flush()
-            os.fsync(draft.fileno())
-            os.link(draft.name, path)  # Unlike a rename, it never replaces a file.
-        sync_directory(path.parent)
-    except OSError as error:
-        raise NodeError(f"{path} cannot be written: {error.strerror}") from error
 
 
 def _read(path: Path) -> BackupFile:

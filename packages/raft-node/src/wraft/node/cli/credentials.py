@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import argparse
 import datetime as dt
-import os
 import re
 import shlex
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
-from typing import Final, TextIO
+from typing import Final
 
 from wraft.node.cli.subcommand import (
     InvalidArgument,
@@ -22,6 +19,7 @@ from wraft.node.cli.subcommand import (
     write_result,
 )
 from wraft.node.client.command_connection import call_member
+from wraft.node.data_directory import write_file
 from wraft.node.errors import ExitCode
 from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.rights import Rights
@@ -45,8 +43,8 @@ def new(options: argparse.Namespace) -> ExitCode:
     key = new_key(kind=Kind.KEPT if options.kept else Kind.DEVICES)
     if options.out is None:
         return write_result(options, key, cluster_key=key)
-    with _secret_file(options.out) as file:
-        file.write(f"{key}\n")
+    with write_file(options.out, InvalidArgument) as file:
+        file.write(f"{key}\n".encode())
     return ExitCode.DONE
 
 
@@ -58,21 +56,6 @@ def _add_out_option(parser: argparse.ArgumentParser, reader: str) -> None:
         metavar="FILE",
         help=f"write to a new file, readable only by you, for use with {reader}",
     )
-
-
-@contextmanager
-def _secret_file(path: Path) -> Iterator[TextIO]:
-    """Create the `--out` file, and delete it again if the block fails."""
-    try:
-        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    except OSError as error:
-        raise InvalidArgument(f"--out: {path} cannot be created: {error.strerror}") from error
-    try:
-        with os.fdopen(descriptor, "w") as file:
-            yield file
-    except BaseException:
-        path.unlink()
-        raise
 
 
 # --- tokens ---------------------------------------------------------------------------------------
@@ -168,9 +151,9 @@ def _create(options: argparse.Namespace) -> ExitCode:
     if options.out is None:
         secret = call_member(member, request)
         return write_result(options, secret, id=ClientToken(secret).id, token=secret)
-    with _secret_file(options.out) as file:  # first, so that a bad path wastes no token
+    with write_file(options.out, InvalidArgument) as file:  # first: a bad path wastes no token
         secret = call_member(member, request)
-        file.write(f"{secret}\n")
+        file.write(f"{secret}\n".encode())
     token_id = ClientToken(secret).id
     return write_result(options, f"Created the token {token_id}.", id=token_id)
 

@@ -265,7 +265,7 @@ class JournalLock:
 
     def __init__(self, path: Path) -> None:
         self._path = str(path)
-        self._inode = _inode(self._path)
+        self._inode = inode(self._path)
         if self._inode in _locked:
             raise in_use(path)
         # Another thread releases it. A soft lock would outlast a killed process.
@@ -286,7 +286,7 @@ class JournalLock:
     def is_valid(self) -> bool:
         """Whether this process has the lock, and the path still leads to the same journal."""
         try:
-            return self._lock.is_locked and _inode(self._path) == self._inode
+            return self._lock.is_locked and inode(self._path) == self._inode
         except OSError:
             return False
 
@@ -296,7 +296,8 @@ class JournalLock:
         self._lock.release()
 
 
-def _inode(path: str) -> tuple[int, int]:
+def inode(path: str) -> tuple[int, int]:
+    """Identify the file at `path`, to detect its replacement. Raises `OSError` if it is gone."""
     found = os.stat(path)  # noqa: PTH116  each commit calls it, and Path adds three calls
     return found.st_dev, found.st_ino
 

@@ -230,7 +230,7 @@ def create_journal(path: Path, cluster_name: str, node_id: str) -> None:
     finally:
         os.close(file)
         draft.unlink()
-    _sync_directory(path.parent)
+    sync_directory(path.parent)
 
 
 def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
@@ -244,7 +244,8 @@ def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
         connection.execute("PRAGMA journal_mode = WAL")
 
 
-def _sync_directory(directory: Path) -> None:
+def sync_directory(directory: Path) -> None:
+    """Fsync a directory, to persist its entries. Raises `OSError`."""
     if os.name == "nt":
         return  # Windows cannot open a directory in this way, and NTFS journals its entries.
     file = os.open(directory, os.O_RDONLY)
