@@ -330,7 +330,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a deleted copy leaves its entries in the database",
         "test_a_copy_that_is_left_over_is_deleted_later",
         "keeper/copies.py",
-        '            "DELETE FROM keeper_entries WHERE number = ?",\n',
+        "        copy.close()\n",
         "",
     ),
     Mutant(
@@ -347,7 +347,28 @@ MUTANTS: tuple[Mutant, ...] = (
         "await admin.confirm_leader(timeout=timeout)",
         "pass",
     ),
+    Mutant(
+        "a keeper sees the digest of a snapshot",
+        "test_a_keeper_can_neither_see_nor_guess_the_digest_of_a_snapshot",
+        "transport/keeper/sealing.py",
+        "self.digests = {name: digest}",
+        "self.digests = {(name := digest): digest}",
+    ),
     # The server of a keeper
+    Mutant(
+        "a keeper lets SQLite discard a damaged write-ahead log",
+        "test_a_keeper_does_not_silently_lose_its_write_ahead_log",
+        "keeper/sqlite.py",
+        "self._check_log()",
+        "pass",
+    ),
+    Mutant(
+        "a keeper writes to files that were replaced",
+        "test_a_keeper_acknowledges_no_write_to_a_deleted_file",
+        "keeper/sqlite.py",
+        "self._find_files() != self._inodes",
+        "not self._find_files()",
+    ),
     Mutant(
         "copies age by the machine's date",
         "test_a_wrong_date_deletes_no_copy",
@@ -359,8 +380,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a keeper deletes the write-ahead log that a crash has left",
         "test_a_keeper_that_is_killed_under_load_loses_nothing",
         "keeper/sqlite.py",
-        "exist_ok=True)",
-        'exist_ok=True)\n            (folder / f"{FILE_NAME}-wal").unlink(missing_ok=True)',
+        "self._check_log()",
+        '(folder / f"{FILE_NAME}-wal").unlink(missing_ok=True)',
     ),
     Mutant(
         "a keeper replies before it commits",

@@ -1,14 +1,29 @@
-"""An introducer with a keeper, in the process of a test."""
+"""An introducer with a keeper, and its members, in the process of a test."""
 
 import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
+from wraft.core import Config, Node
+from wraft.core.memory import MemoryStorage
 from wraft.introducer.cli import parse
 from wraft.introducer.websocket_server import Server
+from wraft.transport.common.cluster_key import Kind, new_key
 from wraft.transport.keeper.frames import Rejection
+from wraft.transport.keeper.native import NativeKeeperTransport
+
+KEY = new_key(kind=Kind.KEPT)
+CONFIG = Config(
+    heartbeat_interval=0.02,
+    election_timeout=5,  # A new leader may use the reserve.
+    propose_timeout=60,
+    storage_timeout=60,
+)
 
 
 def keeper(location: Path | str, *options: str, **limits: float) -> Server:
@@ -29,3 +44,40 @@ async def last_refusal(client: KeeperClient) -> Rejection:
     refusal = await client.expect(Rejection)
     await close_code(client)
     return refusal
+
+
+class Text:
+    """A text. A command that begins with "+" adds to it, and any other one replaces it."""
+
+    def __init__(self) -> None:
+        self.text = ""
+
+    def apply(self, command: str) -> int:
+        self.text = self.text + command[1:] if command.startswith("+") else command
+        return len(self.text)
+
+    def snapshot(self) -> bytes:
+        return self.text.encode()
+
+    def restore(self, data: bytes) -> None:
+        self.text = data.decode()
+
+
+@asynccontextmanager
+async def member(
+    port: int, name: str, storage: MemoryStorage, *, is_first: bool = False, **options: Any
+) -> AsyncIterator[tuple[Node[str, int], NativeKeeperTransport]]:
+    transport = NativeKeeperTransport(KEY, f"ws://127.0.0.1:{port}/keeper/v1")
+    async with Node(
+        Text(),
+        node_id=name * 16,
+        storage=storage,
+        transport=transport,
+        config=CONFIG,
+        bootstrap=is_first,
+        **options,
+    ) as node:
+        if is_first:
+            await node.propose("")
+            await transport.keep(node.admin, timeout=60)
+        yield node, transport

@@ -1,66 +1,18 @@
 """Real members whose keeper has no space for their entries find a way out."""
 
 import asyncio
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from pathlib import Path
 
 import pytest
 
-from tests.unit.keeper.running import keeper
+from tests.unit.keeper.running import CONFIG, keeper, member
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
-from wraft.core import Config, Node
 from wraft.core.memory import MemoryStorage
 from wraft.core.types import CONFIGURATION
-from wraft.keeper.copies import COPY_BYTES, OWN_RESERVE
-from wraft.transport.common.cluster_key import Kind, new_key
-from wraft.transport.keeper.native import NativeKeeperTransport
+from wraft.keeper.copies import COPY_BYTES, OWN_RESERVE, StoredCopy
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
-
-KEY = new_key(kind=Kind.KEPT)
-CONFIG = Config(
-    heartbeat_interval=0.02,
-    election_timeout=5,  # A new leader may use the reserve.
-    propose_timeout=60,
-)
-
-
-class Text:
-    """A text. A command that begins with "+" adds to it, and any other one replaces it."""
-
-    def __init__(self) -> None:
-        self.text = ""
-
-    def apply(self, command: str) -> int:
-        self.text = self.text + command[1:] if command.startswith("+") else command
-        return len(self.text)
-
-    def snapshot(self) -> bytes:
-        return self.text.encode()
-
-    def restore(self, data: bytes) -> None:
-        self.text = data.decode()
-
-
-@asynccontextmanager
-async def member(
-    port: int, name: str, storage: MemoryStorage, *, is_first: bool = False
-) -> AsyncIterator[tuple[Node[str, int], NativeKeeperTransport]]:
-    transport = NativeKeeperTransport(KEY, f"ws://127.0.0.1:{port}/keeper/v1")
-    async with Node(
-        Text(),
-        node_id=name * 16,
-        storage=storage,
-        transport=transport,
-        config=CONFIG,
-        bootstrap=is_first,
-    ) as node:
-        if is_first:
-            await node.propose("")
-            await transport.keep(node.admin, timeout=60)
-        yield node, transport
 
 
 async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: Path) -> None:
@@ -75,7 +27,11 @@ async def test_a_small_state_stays_below_the_limit_through_snapshots(tmp_path: P
             assert await bob.propose("+!") == 3001
 
 
-async def test_a_command_that_is_too_large_waits_without_a_flood(tmp_path: Path) -> None:
+async def test_a_command_that_is_too_large_waits_without_a_flood(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.keeper.copies.SMALLEST_RESERVE", 0)
+    monkeypatch.setattr("wraft.keeper.server._QUOTA_SECONDS", 0)
     async with (
         keeper(tmp_path, "--keep-copy-bytes", "20000") as server,
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, transport),
@@ -112,19 +68,66 @@ async def test_a_stranger_cannot_use_up_the_reserve_of_another_cluster(tmp_path:
 
 
 async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(tmp_path: Path) -> None:
-    storage = MemoryStorage()
     async with (
         keeper(tmp_path) as server,
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, _),
     ):
         await ann.propose("x" * 50_000)
     async with keeper(tmp_path, "--keep-copy-bytes", "20000") as server:
-        async with member(server.port, "b", storage) as (bob, transport):
+        async with member(server.port, "b", MemoryStorage()) as (bob, transport):
             await bob.read(lambda _: None)
-            waiting = asyncio.ensure_future(bob.propose("short"))
+            term = bob.status().term
+            waiting = asyncio.ensure_future(bob.propose("+more"))
             await eventually(lambda: transport.keepers[0].error)
-        await asyncio.gather(waiting, return_exceptions=True)
-        async with member(server.port, "b", storage) as (bob, _):  # as after a reload
-            await bob.read(lambda _: None)
+            await asyncio.gather(waiting, bob.propose("short"))
             assert await bob.propose("+er") == len("shorter")
+            assert bob.status().term == term
         assert server.metrics.keeper["stored_bytes"] < COPY_BYTES + 2 * (OWN_RESERVE + 20_000)
+
+
+async def test_a_member_that_replaces_its_snapshot_on_exit_uploads_it_first(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server:
+        storage = MemoryStorage()
+        async with member(server.port, "a", storage, is_first=True, snapshot_on_exit=True) as (
+            ann,
+            _,
+        ):
+            for sign in "xx++":
+                await ann.propose(sign * 150_000)
+            ann.admin.take_snapshot()
+        async with member(server.port, "b", MemoryStorage()) as (_, transport):
+            assert await eventually(lambda: transport.keepers[0].used_bytes) < 500_000
+
+
+async def test_short_visits_add_up_to_a_large_snapshot(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Two members with different snapshots take turns, and each visit has time for one chunk."""
+
+    def add_slowly(copy: StoredCopy, name: bytes, offset: int, data: bytes) -> None:
+        if len(offsets) >= allowed:
+            raise TimeoutError
+        add_chunk(copy, name, offset, data)
+        offsets.append(offset)
+
+    add_chunk, offsets, allowed = StoredCopy.add_chunk, list[int](), 0
+    monkeypatch.setattr(StoredCopy, "add_chunk", add_slowly)
+    # On a busy machine, commands look slow, which would cause further snapshots.
+    monkeypatch.setattr("wraft.core.journal.writer._SLOW_SECONDS_PER_BYTE", 1)
+    storages = {"a": MemoryStorage(), "b": MemoryStorage()}
+    async with keeper(tmp_path) as server:
+        for name, storage in storages.items():
+            async with member(server.port, name, storage, is_first=name == "a") as (node, _):
+                await node.propose(name * 80_000)
+                node.admin.take_snapshot()
+        for name in "babab":
+            allowed += name == "a" or not allowed
+            async with member(server.port, name, storages[name]) as (node, _):
+                await node.propose("+!")
+                await node.propose("+!")
+                while name == "b" and len(offsets) < allowed:
+                    await node.read(lambda _: None)
+        assert offsets == [*range(0, 80_000, CONFIG.snapshot_chunk_bytes)]
+        async with member(server.port, "c", MemoryStorage()) as (newcomer, transport):
+            assert await newcomer.read(lambda state: state.text) == "b" * 80_000 + "!" * 10
+            assert transport.keepers[0].used_bytes < 100_000

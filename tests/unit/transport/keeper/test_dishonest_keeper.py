@@ -20,6 +20,7 @@ from wraft.core.wire.messages import (
     InstallSnapshot,
     Message,
     Removal,
+    SnapshotReply,
 )
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.native import NativePlatform
@@ -63,7 +64,16 @@ def with_chunk(reply: FetchReply, **changes: object) -> FetchReply:
 
 async def test_what_was_sealed_opens() -> None:
     opened = await open_reply(await log_key(), "ours", await honest_reply())
-    assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, LOG, CHUNK)
+    named = replace(CHUNK, digest=await (await log_key()).name_snapshot(CHUNK.digest))
+    assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, LOG, named)
+
+
+async def test_a_keeper_can_neither_see_nor_guess_the_digest_of_a_snapshot() -> None:
+    key, guess = await log_key(), SnapshotReply(2, CHUNK.digest, 0, 1)
+    probe = await seal_request(key, "ours", replace(CHUNK, data=b""))
+    assert isinstance(probe, InstallSnapshot)
+    assert await open_reply(key, "ours", replace(guess, digest=probe.digest)) == guess
+    assert await open_reply(key, "ours", guess) != guess
 
 
 async def test_a_keeper_does_not_learn_who_lags() -> None:

@@ -5,6 +5,8 @@ leader's no-op and the configuration that removes the keeper. A limit therefore 
 commands*: those of the current term that have no other kind of entry in their message. All other
 entries may use a reserve, and so may a snapshot, which needs space before it frees any. A leader
 whose entries are rejected takes a snapshot (see `wraft.core.consensus.extensions.keepers`).
+Only a command can shrink a state, and the keeper cannot tell which one does. So commands that have
+waited for a while may use a quarter of the reserve above `Limits.copy_bytes`.
 
 Reserves are not shared, because the keeper cannot tell a real election from an attacker's. Each
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
@@ -12,19 +14,25 @@ twice, to leave space for an incoming snapshot. On a full keeper no allowance gr
 can still use its own.
 """
 
+import logging
 import secrets
 from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
 from typing import Final
+from zlib import crc32
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from wraft.core import MsgpackDecoder
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
 from wraft.core.types import COMMAND, Entry, Index, NodeId, Term
 from wraft.core.wire.messages import Header, InstallSnapshot, SnapshotReply
-from wraft.keeper.database import Database
-from wraft.transport.keeper.frames import keeper_id_of
+from wraft.keeper.database import Database, DatabaseError
+from wraft.transport.keeper.frames import SEAL_BYTES, keeper_id_of
+
+logger = logging.getLogger("wraft.keeper")
 
 ROW_BYTES: Final = 128
 """The overhead charged per entry or chunk, for its row and its index item."""
@@ -110,7 +118,7 @@ class Transaction:
         database.begin(rooms)
         if rooms:
             for room, *row in database.execute(
-                "SELECT room, number, proof, state, used, incoming, allowance, day"  # noqa: S608  no values
+                "SELECT room, number, proof, state, checksum, used, incoming, allowance, day"  # noqa: S608  no values
                 f" FROM keeper_copies WHERE room IN ({', '.join('?' * len(rooms))})",
                 tuple(rooms),
             ):
@@ -119,6 +127,11 @@ class Transaction:
     def find(self, room: bytes) -> "StoredCopy | None":
         """Return the copy of one of the rooms. That counts as a use."""
         copy = self._copies.get(room)
+        if copy is not None and not copy.is_intact:  # It could vote twice.
+            raise DatabaseError(
+                f"the copy {copy.keeper_id} is damaged beyond repair. Remove it with `wraft keeper"
+                " delete`, so that its members can restore it"
+            )
         if copy is not None and self._notes_use:
             copy.day = max(copy.day, self._today)
         return copy
@@ -135,24 +148,19 @@ class Transaction:
         if not self.take_space(COPY_BYTES + 2 * OWN_RESERVE):
             raise RejectionError("full", FULL)
         number, secret = secrets.randbits(63), secrets.token_bytes(32)
-        row = (number, secret, _encode(KeeperState()), 0, 0, OWN_RESERVE, self._today)
-        self.database.execute(
-            "INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?, ?, ?, ?)", (room, *row)
-        )
+        head = (number, secret, _encode(KeeperState()))
+        row = (*head, _checksum(*head), 0, 0, OWN_RESERVE, self._today)
+        self.database.execute("INSERT INTO keeper_copies VALUES (?,?,?,?,?,?,?,?,?)", (room, *row))
         self._added_copies += 1
         copy = self._copies[room] = StoredCopy(self, *row)
         return copy
 
     def delete(self, room: bytes) -> None:
         copy = self._copies.pop(room)
-        for statement in (
-            "DELETE FROM keeper_entries WHERE number = ?",
-            "DELETE FROM keeper_chunks WHERE number = ?",
-            "DELETE FROM keeper_copies WHERE number = ?",
-        ):
-            self.database.execute(statement, (copy.number,))
+        copy.close()
+        self.database.execute("DELETE FROM keeper_copies WHERE number = ?", (copy.number,))
         self._added_copies -= 1
-        self.free_space(COPY_BYTES + 2 * copy.allowance)
+        self.free_space(COPY_BYTES)
 
     def find_expired(self, most: int) -> list[bytes]:
         """Return rooms for `expire`. They are not locked."""
@@ -202,8 +210,8 @@ class Transaction:
         rows = [row for copy in self._copies.values() if (row := copy.changed_row())]
         if rows:
             self.database.execute_many(
-                "UPDATE keeper_copies SET state = ?, used = ?, incoming = ?, allowance = ?, day = ?"
-                " WHERE number = ?",
+                "UPDATE keeper_copies SET state = ?, checksum = ?, used = ?, incoming = ?,"
+                " allowance = ?, day = ? WHERE number = ?",
                 rows,
             )
         is_changed = bool(self._added_copies or self._added_bytes)
@@ -223,12 +231,16 @@ class StoredCopy:
     """The `KeeperStorage` of one cluster, within one transaction."""
 
     def __init__(
-        self, transaction: Transaction, number: int, secret: bytes, state: bytes, *counts: int
+        self, transaction: Transaction, number: int, secret: bytes, state: bytes, *numbers: int
     ) -> None:
         self.number = number
         self.secret = secret
         self.keeper_id = keeper_id_of(secret)
-        self.state = _decode_state(state)
+        checksum, *counts = numbers
+        self.is_intact = checksum == _checksum(number, secret, state)
+        self.state = _decode_state(state) if self.is_intact else KeeperState()
+        self.has_waited = False
+        """Whether the quota has delayed the next commands for long enough."""
         # The bytes of its log and snapshot, and those of a snapshot that is not complete.
         self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
         self._stored = (self.state, *counts)
@@ -250,14 +262,44 @@ class StoredCopy:
         counts = (self.used_bytes, self.incoming_bytes, self.allowance, self.day)
         if (self.state, *counts) == self._stored:
             return None
-        return _encode(self.state), *counts, self.number
+        state = _encode(self.state)
+        return state, _checksum(self.number, self.secret, state), *counts, self.number
+
+    def scrub(self) -> None:
+        """Read everything, to find damage while a member who can repair it is connected."""
+        snapshot, offset = self.state.snapshot, 0
+        with suppress(RejectionError):
+            while snapshot is not None and offset < snapshot.size:
+                if (data := self.chunk(snapshot.name, offset)) is None:
+                    raise self._mark_damaged()
+                offset += len(data) - SEAL_BYTES
+            for _ in self.entries_from(self.state.base_index + 1):
+                pass
+
+    def repair_request(self) -> SnapshotReply | None:
+        """Return the message that asks the leader for a snapshot, if the copy is damaged."""
+        state = self.state
+        index = max(state.damaged_upto, state.incoming.index if state.incoming else 0)
+        is_damaged = state.damaged_upto > state.base_index
+        return SnapshotReply(state.term, b"", index, 0) if is_damaged else None
+
+    def _mark_damaged(self) -> RejectionError:
+        state = self.state
+        if self.repair_request() is None:
+            logger.error("the copy %s is damaged until a member repairs it", self.keeper_id)
+            self.state = replace(state, damaged_upto=max(state.last_index, state.base_index + 1))
+        return RejectionError(
+            "damaged",
+            "The copy on the server is damaged. Ask whoever used it last to open it, which repairs"
+            " it. If that does not help, tell the owner of the site.",
+        )
 
     def answer(
         self, keeper: Keeper, sender: NodeId, header: Header, request: KeeperRequest, now: float
     ) -> KeeperReply | None:
         """Like `Keeper.answer`.
 
-        :raises RejectionError: there is no space
+        :raises RejectionError: there is no space, or the request needs damaged data
         """
         state, used, incoming = self.state, self.used_bytes, self.incoming_bytes
         self._has_savepoint = False
@@ -268,7 +310,8 @@ class StoredCopy:
         except RejectionError:
             if self._has_savepoint:
                 self._execute("ROLLBACK TO SAVEPOINT request")
-            self.state, self.used_bytes, self.incoming_bytes = state, used, incoming
+            self.state = replace(state, damaged_upto=self.state.damaged_upto)
+            self.used_bytes, self.incoming_bytes = used, incoming
             if isinstance(request, InstallSnapshot) and self._can_decline(request):
                 # Otherwise the leader would resend this snapshot forever, and never a smaller one.
                 return SnapshotReply(state.term, request.digest, request.size, 0)
@@ -290,21 +333,29 @@ class StoredCopy:
     # --- KeeperStorage ----------------------------------------------------------------------------
 
     def term_at(self, index: Index, /) -> Term:
-        term: Term
-        ((term,),) = self._execute(
-            "SELECT term FROM keeper_entries WHERE number = ? AND place = ?", (self.number, index)
-        )
-        return term
+        for term, checksum in self._execute(
+            "SELECT term, term_checksum FROM keeper_entries WHERE number = ? AND place = ?",
+            (self.number, index),
+        ):
+            if checksum == _checksum(index, term):
+                return int(term)
+        raise self._mark_damaged()
 
     def entries_from(self, index: Index, /) -> Iterator[Entry]:
         page = 1  # Most callers want one entry.
         while rows := self._execute(
-            "SELECT place, term, kind, data FROM keeper_entries"
+            "SELECT checksum, term, kind, data FROM keeper_entries"
             " WHERE number = ? AND place BETWEEN ? AND ? ORDER BY place",
             (self.number, index, index + page - 1),
         ):
-            yield from (Entry(*row) for row in rows)
-            index, page = index + page, min(4 * page, _LARGEST_PAGE)
+            for checksum, *row in rows:
+                if checksum != _checksum(index, *row):
+                    raise self._mark_damaged()
+                yield Entry(index, *row)
+                index += 1
+            page = min(4 * page, _LARGEST_PAGE)
+        if index <= self.state.last_index:
+            raise self._mark_damaged()
 
     def add_entries(self, entries: Sequence[Entry], /) -> None:
         size = sum(len(entry.data) + ROW_BYTES for entry in entries)
@@ -313,13 +364,15 @@ class StoredCopy:
             reserve = 0.0
         else:  # Commands never take all, or no later leader could store its no-op and commit.
             reserve = 0.5 if commands else 1.0
-        if self.used_bytes + size > self._limit + reserve * (self._with_reserve - self._limit):
+        share = reserve or (0.25 if self.has_waited else 0.0)
+        if self.used_bytes + size > self._limit + share * (self._with_reserve - self._limit):
             raise self._quota_error()
         self._make_room(self.used_bytes, size, reserve=reserve)
         self.used_bytes += size
+        rows = [(entry.index, entry.term, entry.kind, entry.data) for entry in entries]
         self._transaction.database.execute_many(
-            "INSERT INTO keeper_entries VALUES (?, ?, ?, ?, ?)",
-            [(self.number, entry.index, entry.term, entry.kind, entry.data) for entry in entries],
+            "INSERT INTO keeper_entries VALUES (?, ?, ?, ?, ?, ?, ?)",
+            [(self.number, *row, _checksum(*row[:2]), _checksum(*row)) for row in rows],
         )
 
     def delete_entries(self, first: Index, last: Index, /) -> None:
@@ -328,9 +381,11 @@ class StoredCopy:
 
     def chunk(self, name: bytes, offset: int, /) -> bytes | None:
         rows = self._execute(
-            "SELECT data FROM keeper_chunks WHERE number = ? AND name = ? AND place = ?",
+            "SELECT data, checksum FROM keeper_chunks WHERE number = ? AND name = ? AND place = ?",
             (self.number, name, offset),
         )
+        if any(checksum != _checksum(offset, data) for data, checksum in rows):
+            raise self._mark_damaged()
         return rows[0][0] if rows else None
 
     def add_chunk(self, name: bytes, offset: int, data: bytes, /) -> None:
@@ -342,9 +397,8 @@ class StoredCopy:
             raise self._quota_error()
         self._make_room(self.incoming_bytes, size, reserve=0.5)
         self.incoming_bytes += size
-        self._execute(
-            "INSERT INTO keeper_chunks VALUES (?, ?, ?, ?)", (self.number, name, offset, data)
-        )
+        row = (self.number, name, offset, data, _checksum(offset, data))
+        self._execute("INSERT INTO keeper_chunks VALUES (?, ?, ?, ?, ?)", row)
 
     def delete_chunks(self, name: bytes, /) -> None:
         size = self._delete(
@@ -393,10 +447,14 @@ class StoredCopy:
         size = f"{limit / 1e6:.3g} MB" if 10**6 <= limit < 10**9 else f"{limit:,} bytes"
         return RejectionError(
             "quota",
-            f"The copy on the server has reached its limit of {size}, so new changes stay pending."
-            " Nothing is lost. Delete what you no longer need and reload, or ask the owner of the"
-            " site for more space.",
+            f"The copy on the server has reached its limit of {size}, so changes are saved slowly,"
+            " and eventually not at all. Nothing is lost. Delete what you no longer need, or ask"
+            " the owner of the site for more space.",
         )
+
+
+def _checksum(*values: object) -> int:
+    return crc32(_encode(values))
 
 
 def _chunk_row_bytes(name: bytes) -> int:

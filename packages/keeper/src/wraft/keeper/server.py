@@ -1,7 +1,7 @@
 """The rooms of a keeper, and the connections of their members.
 
-A room exists in memory only while a member is connected. No answer depends on that memory, because
-each request reads the copy in its own transaction.
+A room exists in memory only while a member is connected. Safety never depends on that memory,
+because each request reads the copy in its own transaction.
 """
 
 import asyncio
@@ -9,8 +9,9 @@ import logging
 import secrets
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
+from math import inf
 from typing import Final, NamedTuple, Protocol, Self
 
 from cryptography.exceptions import InvalidSignature
@@ -49,6 +50,8 @@ _MAX_ENTRIES: Final = 4096
 _REFUSAL_SECONDS: Final = 1.0
 """The minimum interval between rejections of requests, which a leader repeats with each
 heartbeat."""
+_QUOTA_SECONDS: Final = 3.0
+"""How long commands wait above the quota, while their member is told why."""
 _SWEEP_SECONDS: Final = 3600.0
 _SWEEP_COPIES: Final = 16
 """How many expired copies are deleted before members get their turn."""
@@ -92,13 +95,15 @@ class Statistics(Struct):
 
 
 class _Room:
-    __slots__ = ("is_closed", "keeper", "keeper_id", "members", "name", "term")
+    __slots__ = ("is_closed", "keeper", "keeper_id", "members", "name", "refused_at", "term")
 
     def __init__(self, name: bytes) -> None:
         self.name = name
         self.members: dict[NodeId, MemberConnection] = {}
         self.keeper = Keeper(frames.SEAL_BYTES)
         """Only the thread of the database uses it."""
+        self.refused_at = inf
+        """Since when its entries are rejected. Likewise only for that thread."""
         self.keeper_id: NodeId | None = None
         """The id of the copy that the members know."""
         self.is_closed = False
@@ -113,7 +118,7 @@ class _Outcome(NamedTuple):
     used_bytes: int = 0
     term_before: Term | None = None
     term: Term | None = None
-    answer: bytes | RejectionError | None = None
+    answer: Sequence[bytes] | RejectionError = ()
     has_changed: bool = False
     is_closed: bool = False
     secret: bytes = b""
@@ -150,6 +155,8 @@ class KeeperServer:
         self._created: Counter[str] = Counter()
         """Today's new copies of each address. Only the thread of the database uses it."""
         self._created_day = 0
+        self._scrubbed: set[int] = set()
+        """The copies that were checked since the last sweep. Likewise only for that thread."""
         self._sweeper: asyncio.TimerHandle | None = None
         self._is_stopping = False
         self._next_report = 0.0
@@ -292,7 +299,7 @@ class KeeperServer:
         self._rooms[name] = connection.room = room
         connection.member = hello.member
         room.members[hello.member] = connection
-        self._add(connection, room, partial(_look, name))
+        self._add(connection, room, partial(self._greet, name))
 
     def _on_request(self, connection: "MemberConnection", room: _Room, frame: frames.Raft) -> None:
         try:
@@ -314,17 +321,19 @@ class KeeperServer:
             is_needless = connection.is_closed and isinstance(request, FetchLog)
             if copy is None or _describe(copy).keeper_id != keeper_id or is_needless:
                 return _describe(copy)
-            before = copy.state
+            before, now = copy.state, time.monotonic()
+            copy.has_waited = now - room.refused_at >= _QUOTA_SECONDS
             try:
-                reply = copy.answer(
-                    room.keeper, connection.member, header, request, time.monotonic()
-                )
+                reply = copy.answer(room.keeper, connection.member, header, request, now)
             except RejectionError as refusal:
+                room.refused_at = min(room.refused_at, now)
                 return _describe(copy, refusal)
-            answer = None
-            if reply is not None:
-                payload = encode_message(reply, encode_header(copy.state.header))
-                answer = encode_frame(frames.Raft(keeper_id, payload))
+            if copy.state.last_index > before.last_index:
+                room.refused_at = inf
+            repair = reply and isinstance(request, AppendEntries) and copy.repair_request()
+            head = encode_header(copy.state.header)
+            payloads = (encode_message(message, head) for message in (reply, repair) if message)
+            answer = [encode_frame(frames.Raft(keeper_id, payload)) for payload in payloads]
             has_changed = copy.state is not before
             return _describe(copy, answer)._replace(
                 term_before=before.term, has_changed=has_changed
@@ -334,6 +343,13 @@ class KeeperServer:
         self._add(connection, room, work, request_bytes=len(frame.payload))
 
     # --- jobs, in the thread of the database ------------------------------------------------------
+
+    def _greet(self, room: bytes, transaction: Transaction) -> _Outcome:
+        copy = transaction.find(room)
+        if copy is not None and copy.number not in self._scrubbed:
+            self._scrubbed.add(copy.number)  # First, so that a failure cannot lock members out.
+            copy.scrub()
+        return _describe(copy)
 
     def _create(self, room: bytes, address: str | None, transaction: Transaction) -> _Outcome:
         copy = transaction.find(room)
@@ -381,8 +397,9 @@ class KeeperServer:
             self._note(room, outcome, asker=connection if request_bytes is None else None)
             if isinstance(outcome.answer, RejectionError):
                 self._refuse(connection, outcome.answer, is_request=True)
-            elif outcome.answer is not None and not connection.is_closed:
-                connection.socket.send(outcome.answer)
+            elif not connection.is_closed:
+                for frame in outcome.answer:
+                    connection.socket.send(frame)
             if outcome.has_changed:
                 self._viewers.on_written(room.name)
 
@@ -396,11 +413,8 @@ class KeeperServer:
             # their leader. After reconnecting, the load balancer sends them all to one process.
             self._disconnect_all(room)
             return
-        room.keeper_id, room.is_closed, room.term = (
-            outcome.keeper_id,
-            outcome.is_closed,
-            outcome.term,
-        )
+        room.keeper_id, room.is_closed = outcome.keeper_id, outcome.is_closed
+        room.term = outcome.term
         receivers = [one for one in room.members.values() if one.is_greeted] if is_other else []
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
@@ -475,6 +489,7 @@ class KeeperServer:
         """Delete expired copies, a few at a time."""
 
         def find(transaction: Transaction) -> list[bytes]:
+            self._scrubbed.clear()
             transaction.totals()  # for the statistics
             return transaction.find_expired(_SWEEP_COPIES)
 
@@ -557,7 +572,7 @@ def _look(room: bytes, transaction: Transaction) -> _Outcome:
     return _describe(transaction.find(room))
 
 
-def _describe(copy: StoredCopy | None, answer: bytes | RejectionError | None = None) -> _Outcome:
+def _describe(copy: StoredCopy | None, answer: Sequence[bytes] | RejectionError = ()) -> _Outcome:
     if copy is None:
         return _Outcome()
     if copy.state.is_closed:

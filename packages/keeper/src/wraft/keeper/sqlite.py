@@ -8,9 +8,12 @@ from pathlib import Path
 from typing import Any, Final
 
 from wraft.keeper.database import DatabaseError, prepare_tables
+from wraft.storage.sqlite import DamageFound, check_log, inode
 
 FILE_NAME: Final = "keeper.sqlite3"
 
+_WAY_OUT: Final = "Pages can restore their data to an empty directory: see the guide 'Run a keeper'"
+_REMOVED: Final = f"its files were removed or replaced. Restart the keeper. {_WAY_OUT}"
 _LOCK_SECONDS: Final = 5.0
 _FULL: Final = ("SQLITE_FULL", "SQLITE_IOERR_WRITE", "SQLITE_IOERR_SHMSIZE")
 """SQLite reports a user's disk quota, and a limit on the size of files, as an error of writing."""
@@ -21,8 +24,10 @@ class SqliteDatabase:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
+        self._files = [f"{(folder / FILE_NAME).resolve()}{end}" for end in ("", "-wal", "-shm")]
         try:
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+            self._check_log()
             self._connection = sqlite3.connect(
                 folder / FILE_NAME, timeout=_LOCK_SECONDS, isolation_level=None
             )
@@ -36,6 +41,25 @@ class SqliteDatabase:
             self.close()
             raise
 
+    def _check_log(self, suspected: str = "") -> None:
+        """Call this before SQLite opens the log, and silently discards what it cannot read."""
+        _, log, index = map(Path, self._files)
+        try:
+            check_log(log)
+            # SQLite creates the index after the log, and removes it first.
+            damage = "its write-ahead log is missing" if index.exists() and not log.exists() else ""
+        except DamageFound as error:
+            damage = str(error)
+        if damage and damage == suspected:
+            raise DatabaseError(f"{damage}. Nothing was changed. {_WAY_OUT}")
+        if damage:  # Another process's writes can look like damage, but not twice in one place.
+            self._check_log(damage)
+
+    def _find_files(self) -> list[tuple[int, int]] | None:
+        with contextlib.suppress(OSError):
+            return [inode(file) for file in self._files]
+        return None
+
     def _prepare(self) -> None:
         for setting in (
             "journal_mode = WAL",
@@ -46,6 +70,7 @@ class SqliteDatabase:
         ):
             self.execute(f"PRAGMA {setting}")
         self.begin(())
+        self._inodes = self._find_files()
         tables = self.execute("SELECT name FROM sqlite_master WHERE name = 'keeper_version'")
         prepare_tables(self, exist=bool(tables), bytes_type="BLOB", clustered=" WITHOUT ROWID")
         self.commit()
@@ -59,6 +84,7 @@ class SqliteDatabase:
 
     def begin(self, rooms: Collection[bytes]) -> None:  # noqa: ARG002  it locks all rooms
         self.execute("BEGIN IMMEDIATE")
+        self._changes = self._connection.total_changes
 
     def execute(self, statement: str, values: Sequence[object] = ()) -> list[tuple[Any, ...]]:
         try:
@@ -73,6 +99,9 @@ class SqliteDatabase:
             raise _translate(error) from error
 
     def commit(self) -> None:
+        # Reads continue, so that devices can still fetch what they will have to restore.
+        if self._connection.total_changes != self._changes and self._find_files() != self._inodes:
+            raise DatabaseError(_REMOVED)
         self.execute("COMMIT")
 
     def rollback(self) -> None:
@@ -86,7 +115,7 @@ class SqliteDatabase:
         try:
             return float(size + shutil.disk_usage(self._folder).free)
         except OSError as error:
-            raise DatabaseError(str(error)) from error
+            raise DatabaseError(str(error) if self._find_files() else _REMOVED) from error
 
     def close(self) -> None:
         self._connection.close()

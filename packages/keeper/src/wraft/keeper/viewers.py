@@ -1,4 +1,4 @@
-"""Serves a keeper's viewers. Nothing here changes the database or is visible to members.
+"""Serves a keeper's viewers. Nothing here changes a log or a vote, or is visible to members.
 
 A viewer has one request in flight, so frames never pile up for a slow one. A room's viewers are
 answered in *rounds*: identical requests share one read, reads run one at a time, and each round is
@@ -160,7 +160,7 @@ class Viewers:
 
 
 def _position(copy: StoredCopy | None) -> _Position:
-    if copy is None:
+    if copy is None or not copy.is_intact:
         return None
     state = copy.state
     if state.is_closed:

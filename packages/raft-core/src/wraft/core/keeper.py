@@ -50,7 +50,7 @@ MAX_FETCH_BYTES: Final = 256 * 1024
 
 
 class StoredSnapshot(Struct, frozen=True, array_like=True):
-    """A snapshot of the entries up to ``index``, which has ``term``. ``name`` is random."""
+    """A snapshot of the entries up to ``index``, which has ``term``. ``name`` is opaque."""
 
     name: bytes
     index: Index
@@ -75,6 +75,8 @@ class KeeperState(Struct, frozen=True, array_like=True):
     """A newer snapshot that is not complete."""
     is_closed: bool = False
     """Marks what remains of a copy whose invite link was replaced. It answers no requests."""
+    damaged_upto: Index = 0
+    """The storage found damage, which a snapshot that includes this entry replaces."""
 
     @property
     def base_index(self) -> Index:
@@ -278,8 +280,10 @@ def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) 
     A reply with the offset ``size`` says that the keeper has this snapshot or a later one, or all
     entries that it covers.
     """
-    received = chunk.size
-    if chunk.last_index > storage.state.base_index:
+    received, index, incoming = chunk.size, chunk.last_index, storage.state.incoming
+    # Otherwise members who take turns would discard each other's partial uploads.
+    yields = incoming and incoming.index > index and _term_at(storage, index) == chunk.last_term
+    if index > storage.state.base_index and not yields:
         incoming = _collect(storage, chunk, overhead)
         received = 0 if incoming is None else incoming.received
         if incoming is not None and received == incoming.size:

@@ -21,6 +21,7 @@ from wraft.core.clients import ClientPort, NodeThread
 from wraft.core.config import MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.extensions.amnesia import recovery_warning
+from wraft.core.consensus.extensions.keepers import is_uploading
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.corruption import CorruptState
@@ -89,7 +90,8 @@ class Node(Generic[Command, Result]):
         (``docs/explanation/corruption.md``). As long as it raises, the member keeps its state and
         serves no reads. By default, the corrupt state is discarded
     :param snapshot_on_exit: take a snapshot when the block exits, so that the next start does not
-        replay the log with code that may have changed
+        replay the log with code that may have changed. An upload to a keeper gets
+        ``Config.storage_timeout`` to finish first, or else keeps its snapshot for the next start
     :param checks: detects nondeterminism in ``state``; slow, so use it only in tests
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
@@ -712,12 +714,16 @@ class Node(Generic[Command, Result]):
     async def _transfer_before_stop(self) -> None:
         driver = self._started()
         try:
+            with anyio.move_on_after(self.config.storage_timeout):
+                while self._snapshot_on_exit and is_uploading(driver.raft):  # noqa: ASYNC110 - rare
+                    await anyio.sleep(self.config.heartbeat_interval)
             if driver.error is None and driver.raft.role is Role.LEADER:
                 seconds = self.config.election_timeout
                 await self.admin.transfer_leadership(by="its shutdown", timeout=seconds)
         except RaftError as error:
             _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
         finally:
+            self._snapshot_on_exit &= not is_uploading(driver.raft)
             self.admin.step_down()
             # Keep a rollback to the previous program possible while the cluster uses its version.
             is_ahead = self._machine.version < self._machine.supported_version

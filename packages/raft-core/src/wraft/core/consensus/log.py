@@ -231,7 +231,7 @@ class IncomingSnapshot:
     def decode(self, *, has_digest: bool = True) -> Snapshot | None:
         """Return the snapshot, or None if its bytes do not match the digest or the messages.
 
-        :param has_digest: False if a random name replaces the digest
+        :param has_digest: False if a keeper's name for it replaces the digest
         :raises UnsupportedVersion: only a later version can read it, so do not request it again
         """
         payload = bytes(self._data)

@@ -83,8 +83,7 @@ def send_snapshot(
     progress = leadership.progress[peer]
     outgoing = progress.snapshot
     if outgoing is None or _is_outdated(raft, outgoing):
-        encoded = keepers.hide_digest(raft, peer, raft.snapshot_for_peers())
-        outgoing = progress.send_snapshot(encoded)
+        outgoing = progress.send_snapshot(raft.snapshot_for_peers())
     send_chunks(raft, leadership, peer, outgoing, heartbeat=heartbeat)
 
 
@@ -146,8 +145,8 @@ def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -
     outgoing = progress.snapshot or progress.upload
     if outgoing is not None and outgoing.encoded.digest == message.digest:
         outgoing.on_reply(message.offset, message.probe)
-        if outgoing.is_complete:
-            keepers.on_snapshot_sent(sender, progress, outgoing.encoded.index)
+    if is_keeper(sender):
+        keepers.on_snapshot_reply(raft, progress, message)
 
 
 # --- installing ---------------------------------------------------------------------------------

@@ -119,6 +119,7 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
 
     ``probe`` echoes the probe's number, or is 0 in reply to a chunk. Once the snapshot is durable,
     AppendReply is sent instead. The last three fields are as in AppendReply.
+    With an empty digest, a keeper asks for a snapshot that includes the entry ``offset``.
     """
 
     term: Term

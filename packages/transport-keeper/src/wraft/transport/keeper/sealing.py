@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.types import Entry, Term, generation_of
-from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot
+from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot, SnapshotReply
 from wraft.transport.common.cluster_key import VIEW_SECRET_BYTES, ViewKey, key_bytes
 from wraft.transport.keeper.frames import SEAL_BYTES
 from wraft.transport.keeper.platform import Platform, Signer
@@ -64,6 +64,15 @@ class LogKey:
         self._cipher = platform.cipher(view_key.secret, b"wraft keeper log 1")
         self._public_key = view_key.public_key
         self._signer = signer
+        self._secret = view_key.secret
+        self.digests: dict[bytes, bytes] = {}
+        """The digest of the snapshot that is being sent, by its name."""
+
+    async def name_snapshot(self, digest: bytes) -> bytes:
+        """Return a stable name. The digest itself would let a keeper test guesses of the state."""
+        name = await self._platform.derive(self._secret, b"wraft snapshot name 1" + digest)
+        self.digests = {name: digest}
+        return name
 
     async def seal(self, plain: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
         """The signature is encrypted too: a keeper could test its guesses against it."""
@@ -103,6 +112,8 @@ def _signed(data: bytes, place: bytes) -> bytes:
 
 async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> KeeperRequest:
     """Return the request as a keeper may see it."""
+    if isinstance(request, InstallSnapshot):
+        request = replace(request, digest=await key.name_snapshot(request.digest))
     if isinstance(request, InstallSnapshot) and request.data:
         place = _place_of_chunk(cluster, request.term, request)
         [data] = await key.seal([(request.data, place)])
@@ -131,6 +142,8 @@ async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperRep
 
     :raises Forged: some of it is not authentic
     """
+    if isinstance(reply, SnapshotReply) and reply.digest:
+        return replace(reply, digest=key.digests.get(reply.digest, b"unknown"))
     if not isinstance(reply, FetchReply):
         return reply
     chunk, entries = reply.chunk, reply.entries

@@ -14,15 +14,14 @@ from math import inf
 from typing import Final
 
 from msgspec import Struct
-from msgspec.structs import replace
 
-from wraft.core.consensus.log import EncodedSnapshot, IncomingSnapshot, Log, Snapshot
+from wraft.core.consensus.log import IncomingSnapshot, Log, Snapshot
 from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import Diverged
 from wraft.core.types import GENERATION_BITS, RANDOM_BITS, Index, NodeId, Term, is_keeper
-from wraft.core.wire.messages import AppendEntries, FetchLog
+from wraft.core.wire.messages import AppendEntries, FetchLog, SnapshotReply
 
 ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
 """The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
@@ -206,21 +205,26 @@ def uploads(raft: RaftState, leadership: Leadership) -> Iterator[tuple[NodeId, O
             continue
         upload = progress.upload
         if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
-            encoded = hide_digest(raft, keeper, raft.snapshot_for_peers())
-            upload = progress.upload = OutgoingSnapshot(encoded)
+            upload = progress.upload = OutgoingSnapshot(raft.snapshot_for_peers())
         if not upload.is_complete:
             yield keeper, upload
 
 
-def hide_digest(raft: RaftState, peer: NodeId, encoded: EncodedSnapshot) -> EncodedSnapshot:
-    """Give a keeper's snapshot a random name: a digest would let it test guesses of the state."""
-    return replace(encoded, digest=raft.rng.randbytes(16)) if is_keeper(peer) else encoded
+def is_uploading(raft: RaftState) -> bool:
+    """Whether an upload is in flight. After a restart, it resumes only with the same snapshot."""
+    peers = {} if raft.leadership is None else raft.leadership.progress
+    started = (peers[keeper].upload for keeper in raft.keepers.connected if keeper in peers)
+    return any(upload and not upload.is_complete for upload in started)
 
 
-def on_snapshot_sent(peer: NodeId, progress: PeerProgress, index: Index) -> None:
-    """Finish a transfer to a keeper, which, unlike a member, sends no ``AppendReply`` for it."""
-    if is_keeper(peer):
-        progress.on_accepted(index)
+def on_snapshot_reply(raft: RaftState, progress: PeerProgress, reply: SnapshotReply) -> None:
+    """Repair a keeper's copy, or finish a transfer, for which it sends no ``AppendReply``."""
+    sent = progress.snapshot or progress.upload
+    if not reply.digest:
+        newest = 0 if raft.snapshot is None else raft.snapshot.index
+        raft.wants_snapshot |= newest < reply.offset <= raft.applied_index
+    elif sent and sent.is_complete and sent.encoded.digest == reply.digest:
+        progress.on_accepted(sent.encoded.index)
 
 
 def on_rejection(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
@@ -231,6 +235,6 @@ def on_rejection(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
     """
     position = (raft.term, raft.commit_index)
     is_new = raft.commit_index and position > raft.keepers.rejected_at
-    if is_new and progress.state is REPLICATE and is_keeper(peer):
+    if is_new and progress.state is REPLICATE and is_keeper(peer) and not is_uploading(raft):
         raft.keepers.rejected_at = position
         raft.wants_snapshot = True

@@ -1,0 +1,125 @@
+"""A keeper notices that its files were damaged or deleted, and there is always a way out."""
+
+import re
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from tests.unit.keeper.running import keeper, member
+from tests.waiting import eventually
+from tools.harness.keeper_client import KeeperClient
+from wraft.core.memory import MemoryStorage
+from wraft.introducer.websocket_server import KeeperError
+from wraft.keeper import cli
+from wraft.keeper.group_commit import open_database
+from wraft.keeper.sqlite import FILE_NAME
+
+pytestmark = pytest.mark.real_clock
+
+
+def execute(location: Path | str, statement: str) -> list[tuple[object, ...]]:
+    with closing(open_database(str(location))) as database:
+        return database.execute(statement)
+
+
+@pytest.mark.parametrize("fault", ["changed", "missing"])
+async def test_a_keeper_does_not_silently_lose_its_write_ahead_log(
+    tmp_path: Path, fault: str
+) -> None:
+    async with keeper(tmp_path / "running") as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        for _ in range(20):
+            await ann.append(b"milk")
+        killed = shutil.copytree(tmp_path / "running", tmp_path / "killed")
+    log = killed / f"{FILE_NAME}-wal"
+    intact = log.read_bytes()
+    if fault == "missing":
+        log.unlink()
+    else:
+        log.write_bytes(intact.replace(b"milk", b"mill", 1))
+    files = {file: file.read_bytes() for file in killed.iterdir()}
+    assert cli.main(["list", str(killed)]) == 1
+    with pytest.raises(KeeperError, match=f"write-ahead log .* {fault}.*empty directory"):
+        await keeper(killed).__aenter__()
+    assert files == {file: file.read_bytes() for file in killed.iterdir()}
+
+    with closing(sqlite3.connect(killed / FILE_NAME)) as connection:  # as the guide says
+        assert connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+    assert cli.main(["list", str(killed)]) == 0
+
+
+@pytest.mark.parametrize("suffix", ["", "-wal", "-shm"])
+@pytest.mark.parametrize("is_replaced", [False, True])
+async def test_a_keeper_acknowledges_no_write_to_a_deleted_file(
+    tmp_path: Path, suffix: str, is_replaced: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        await ann.append(b"milk")
+        (file := tmp_path / f"{FILE_NAME}{suffix}").unlink()
+        if is_replaced:
+            file.touch()
+        with pytest.raises(AssertionError, match="reason='unavailable'"):
+            await ann.append(b"eggs")
+        assert await ann.read() == [b"milk"]
+    assert "removed or replaced" in caplog.text
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        assert await ann.read() == ([b"milk"] if suffix else [])
+
+
+MILK = "WHERE LENGTH(data) > 4000"
+
+
+@pytest.mark.parametrize(
+    "damage, is_noticed",
+    [
+        (f"UPDATE keeper_entries SET data = SUBSTR(data, 2) {MILK}", True),
+        (f"UPDATE keeper_entries SET term = term + 1 {MILK}", True),
+        (f"DELETE FROM keeper_entries {MILK}", True),
+        ("UPDATE keeper_entries SET data = SUBSTR(data, 2)", False),
+        ("UPDATE keeper_chunks SET data = SUBSTR(data, 2)", True),
+        ("DELETE FROM keeper_chunks", False),
+    ],
+)
+async def test_the_visit_of_a_member_repairs_a_damaged_copy(
+    location: str, damage: str, is_noticed: bool, caplog: pytest.LogCaptureFixture
+) -> None:
+    storage, names = MemoryStorage(), "SELECT name FROM keeper_chunks"
+    async with keeper(location) as server:
+        async with member(server.port, "a", storage, is_first=True) as (ann, _):
+            ann.admin.take_snapshot()
+            old = await eventually(lambda: execute(location, names))
+            await ann.propose("milk" * 1000)
+            for _ in range(3):
+                await ann.propose("+!")
+        execute(location, damage)
+        if is_noticed:
+            async with member(server.port, "b", MemoryStorage()) as (_, transport):
+                assert "to open it" in await eventually(lambda: transport.keepers[0].error or "")
+    async with keeper(location) as server:
+        async with member(server.port, "a", storage):
+            await eventually(lambda: execute(location, names) not in ([], old))
+        async with member(server.port, "c", MemoryStorage()) as (newcomer, _):
+            assert await newcomer.read(lambda state: state.text) == "milk" * 1000 + "!!!"
+    assert caplog.text.count("is damaged") == 1
+
+
+@pytest.mark.parametrize("column", ["state", "proof"])
+async def test_a_copy_whose_vote_is_damaged_waits_to_be_deleted(
+    location: str, column: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    async with keeper(location) as server:
+        async with KeeperClient(server.port) as ann, KeeperClient(server.port, room=1) as other:
+            await ann.enter()
+            execute(location, f"UPDATE keeper_copies SET {column} = SUBSTR({column}, 2)")
+            with pytest.raises(AssertionError, match="reason='unavailable'"):
+                await ann.append(b"milk")
+            await other.enter()
+            await other.append(b"eggs")
+        assert cli.main(["delete", location, re.findall(r"@\w+", caplog.text)[0]]) == 0
+        async with KeeperClient(server.port) as ann:
+            assert (await ann.ask(ann.hello())).keeper_id is None
