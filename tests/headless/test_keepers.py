@@ -215,15 +215,16 @@ def test_a_full_copy_is_shown_and_can_be_backed_up(processes: Processes, tmp_pat
     processes.start_keeper("--keep-copy-bytes", "100000")
     ann = processes.start_member("ann")
     ann.run("init")
+    ann.run("put", "delayed", "x" * 190_000, "--timeout", "60")
     numbers = count()
 
     def write_is_refused() -> bool:
         """A write can also fail because the machine is slow."""
-        write = ann.call("put", f"k{next(numbers)}", "x" * 30_000, "--timeout", "2")
+        write = ann.call("put", f"k{next(numbers)}", "x" * 190_000, "--timeout", "2")
         return write.code != ExitCode.DONE and "rejected the request" in ann.call("status").out
 
     wait_until(write_is_refused)
-    assert int(json.loads(ann.run("state", "--local"))["revision"]) < 9
+    assert int(json.loads(ann.run("state", "--local"))["revision"]) == 1
     assert ann.call("status").code != ExitCode.DONE
     assert "that keeper's log and limits" in ann.call("doctor").out
     ann.run("backup", tmp_path / "backup")

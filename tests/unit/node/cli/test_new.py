@@ -29,5 +29,5 @@ def test_a_file_is_readable_only_by_its_owner_and_never_replaced(
     assert is_key(key.strip())
 
     assert main(["new", "--out", str(file)]) == ExitCode.USAGE
-    assert "File exists" in capsys.readouterr().err
+    assert "already exists" in capsys.readouterr().err
     assert file.read_text() == key

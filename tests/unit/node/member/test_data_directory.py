@@ -117,7 +117,8 @@ def test_the_next_start_finishes_setting_data_aside(
 
     def crashing(change: Callable[..., Any]) -> Callable[..., Any]:
         def crash_or_change(*arguments: Any, **options: Any) -> Any:
-            if next(count) == call:
+            is_cleanup = arguments[0].name.startswith(".wraft-")  # of a draft that is already gone
+            if not is_cleanup and next(count) == call:
                 raise OSError(5, "crash")
             return change(*arguments, **options)
 

@@ -31,10 +31,7 @@ class OpenFileReports(logging.Filter):
 
 
 def raise_file_limit(wanted: int) -> int | None:
-    """Raise the limit of open files to `wanted`, or as far as the system allows.
-
-    :returns: the limit if it is below `wanted`, else None
-    """
+    """Raise the limit of open files towards `wanted`. Return it if it stays lower, else None."""
     if sys.platform == "win32":
         return None
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
