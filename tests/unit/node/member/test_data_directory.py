@@ -117,7 +117,8 @@ def test_the_next_start_finishes_setting_data_aside(
 
     def crashing(change: Callable[..., Any]) -> Callable[..., Any]:
         def crash_or_change(*arguments: Any, **options: Any) -> Any:
-            if next(count) == call:
+            is_cleanup = arguments[0].name.startswith(".wraft-")  # of a draft that is already gone
+            if not is_cleanup and next(count) == call:
                 raise OSError(5, "crash")
             return change(*arguments, **options)
 
@@ -172,6 +173,6 @@ def test_a_journal_without_an_identity_is_refused(tmp_path: Path) -> None:
 
 def test_an_identity_that_cannot_be_written_is_refused(tmp_path: Path) -> None:
     directory = DataDirectory.open(tmp_path, create=True)
-    (tmp_path / "member.new").mkdir()
+    (tmp_path / "member.json").mkdir()
     with pytest.raises(DataDirectoryRefused, match="cannot be written: Is a directory"):
         directory.save_identity(MEMBER)
