@@ -53,7 +53,7 @@ def test_it_names_missing_debian_packages(programs: Path) -> None:
 def test_it_does_nothing_if_nothing_is_missing(programs: Path) -> None:
     add_program(programs, "id", "echo 0")
     browsers = ("chromium", "firefox-esr", "WebKitWebDriver", "Xvfb", "xauth")
-    for name in (*browsers, "npm", "unshare", "ip", "mosquitto", "turnserver"):
+    for name in (*browsers, "npm", "unshare", "ip", "nft", "mosquitto", "turnserver"):
         add_program(programs, name)
     for argument in ("browser", "npm", "relays", "hosts"):
         result = prepare(programs, argument)

@@ -14,7 +14,7 @@ const IMAGE = /\.(gif|jpe?g|png|svg|webp)$/;
 // Hosts inject scripts into pages and minify them, so a digest would not match. Instead, a page's
 // last element shows that it is complete and has this version.
 async function fetchPage(path) {
-  const response = await fetch(`${scope}${path}?${Date.now()}`, { cache: "no-store" }); // bypass CDNs
+  const response = await fetch(`${scope}${path}?${Math.random()}`, { cache: "no-store" }); // bypass CDNs
   const body = await response.blob();
   if (!(await body.text()).includes(`raft-end-${VERSION}`)) {
     throw new Error(`${scope}${path} is incomplete, or belongs to another version`);
