@@ -16,6 +16,7 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import python_held, wait_for
 from tests.browser.shell.test_snapshot import from_snapshot
+from tests.browser.todo.window import TodoWindow
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, serve_in_thread
@@ -192,6 +193,28 @@ def test_what_is_typed_before_python_runs_is_applied_once_also_after_a_reload(
         wait_for(page, "running")
         expect(items).to_have_text(["milk", "eggs", "bread", "tea"])
     assert errors == []
+
+
+@pytest.mark.both
+def test_before_python_runs_pasted_lines_stay_separate_and_an_overlong_entry_blocks_nothing(
+    profile: BrowserContext, folder: Path
+) -> None:
+    with host(folder) as (address, _), profile.new_page() as page:
+        window, typed, pasted = TodoWindow(page), "x" * 501, "y" * 501
+        for visits in 1, 2:  # the view of an empty list, then the last view
+            with python_held(page):
+                page.goto(address, wait_until="commit")
+                window.add(typed, "milk")
+                window.paste(f"eggs\n{pasted}\ntea\n")
+                page.keyboard.type("salt\nbre")
+            wait_for(page, "running")
+            expect(window.labels).to_have_text(["milk", "eggs", "tea", "salt"] * visits)
+            expect(window.new_todo).to_have_value("bre")
+            notice = page.get_by_test_id("not-entered")
+            expect(notice).to_contain_text(f"not added: “{typed}”, “{pasted}”")
+            expect(notice.get_by_role("button")).to_be_in_viewport()
+            expect(window.pending).to_have_count(0)
+            page.goto("about:blank")
 
 
 def submit_and_close(profile: BrowserContext, address: str, *texts: str) -> None:

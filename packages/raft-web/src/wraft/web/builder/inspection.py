@@ -68,6 +68,8 @@ def _to_html(node: Node) -> str:
     attributes = dict(node.attributes)
     if attributes.pop("autofocus", False):
         attributes["data-autofocus"] = ""
+    if "paste" in node.handlers:
+        attributes["data-paste"] = ""
     attributes.pop("modal", None)
     if not attributes.get("checked"):
         attributes.pop("checked", None)

@@ -121,6 +121,7 @@
   const ANY_FIELD = /^(text|search|email|tel|url|number|date|time|month|week|select-one)/;
   const idOf = (field) => JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
   const caretOf = (field) => [field.selectionStart, field.selectionEnd];
+  const isPasted = (field, text) => field.matches("input[data-paste]") && /[\r\n]/.test(text);
   const typedPlace = () => `raft-web-typed/${name}/${keyInAddress()}`;
 
   function focus(field, caret) {
@@ -205,6 +206,14 @@
         if (field.value === field.defaultValue) delete typed[id];
         store();
       };
+      // The field would join the lines, so they wait for the app's own handler.
+      field.onpaste = (event) => {
+        const text = event.clipboardData.getData("text");
+        if (!isPasted(field, text.trim())) return;
+        event.preventDefault();
+        storeSubmitted(key(), { [id]: text });
+        showWaiting();
+      };
     }
     view.addEventListener("submit", (event) => {
       event.preventDefault();
@@ -230,11 +239,11 @@
     });
   }
 
-  // Types into the running app. Text without a matching field is offered for copying.
+  // Types into the running app. Text that cannot stay in a field is offered for copying.
   function enter(typed, { isNew = false } = {}) {
-    const entered = new Set();
-    const homeless = [];
-    // Returns the form, unless it still holds text that the app has not accepted and that must stay.
+    const initial = new Map(); // the values of the fields before anything was entered
+    const [homeless, rejected] = [[], []];
+    // Returns the form to submit, if any.
     const fill = (texts) => {
       let form;
       for (const [id, text] of Object.entries(texts)) {
@@ -243,11 +252,15 @@
           homeless.push(text);
           continue;
         }
-        const rest = entered.has(id) && field.value;
-        field.value = rest ? `${rest} ${text}` : text;
+        if (!initial.has(id)) initial.set(id, field.value);
+        if (isPasted(field, text)) {
+          const event = new Event("paste", { bubbles: true, cancelable: true });
+          (event.clipboardData = new DataTransfer()).setData("text", text);
+          if (!field.dispatchEvent(event)) continue;
+        } else form = field.form;
+        if (!["", text, initial.get(id)].includes(field.value)) rejected.push(field.value);
+        field.value = isPasted(field, text) ? text.replace(/[\r\n]+/g, " ") : text;
         field.dispatchEvent(new Event("input", { bubbles: true }));
-        entered.add(id);
-        if (!rest) form = field.form;
       }
       return form;
     };
@@ -260,6 +273,7 @@
     const stray = submittedTo("");
     const lines = [
       homeless.length && `This ${noun} has no place for what you typed: ${quoted(homeless)}`,
+      rejected.length && `This was not added: ${quoted(rejected)}`,
       stray.length && `You typed this for a new ${noun} that never opened: ${quoted(textsOf(stray))}`,
     ].filter(Boolean);
     if (!lines.length) return;

@@ -245,6 +245,7 @@ export function mount(root, onEvent) {
     const { autofocus, grouped, modal, ...props } = node.props;
     if (autofocus) props["data-autofocus"] = ""; // for last_view.js
     const events = node.events ?? {};
+    if ("paste" in events) props["data-paste"] = ""; // likewise
     for (const [kind, how] of Object.entries(events)) {
       if (kind === "mount") continue;
       props[kind === "key" ? "onKeyDown" : `on${kind}`] = (event) => handle(node, kind, how, event);
