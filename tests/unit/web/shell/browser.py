@@ -199,6 +199,8 @@ class Devices:
             make_owner(browser.store.with_key(self.key))
         await self.reload(browser, bootstrap=bootstrap)
         await browser.until(lambda: browser.page.screen == "running")
+        if bootstrap:  # Otherwise the creator's entry would be written in the middle of a test.
+            await browser.until(lambda: bool(browser.display.node.admin.metadata))
         return browser
 
     async def close(self, browser: Browser) -> None:

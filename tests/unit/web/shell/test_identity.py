@@ -133,6 +133,25 @@ async def test_an_owners_name_needs_a_confirmation_and_a_wrong_pick_can_be_undon
     assert await sender(other) == f"{room.me.id} False"
 
 
+async def test_an_organiser_without_a_name_gets_her_role_back_on_a_new_device(
+    devices: Devices,
+) -> None:
+    ann, ben = await add(devices, creates=True), await add(devices)
+    await choose_name(ben, "Ben")
+    await ann.click("own-person")
+    await ann.until(lambda: ann.page.text("known-person") == "Ben")
+    phone = await add(devices)
+    await pick(phone, "I created this document")
+    await phone.click("confirm")
+    await phone.until(lambda: phone.app.member.is_owner)
+    await devices.reload(phone)
+    assert await sender(phone) == f"{ann.app.member.me.id} True"
+    assert not phone.app.member.me.has_name
+    await choose_name(phone, "Ann")
+    await ann.until(lambda: ann.app.member.me.name == "Ann")
+    assert listed(ann) == ["Ann", "Ben"]
+
+
 async def test_the_owner_link_makes_a_person_an_owner_on_all_devices(
     devices: Devices, ben: Browser
 ) -> None:
@@ -161,7 +180,7 @@ async def test_a_pending_change_keeps_its_sender(
 async def test_nobody_is_asked_without_a_reason(devices: Devices) -> None:
     ann, early = await add(devices, creates=True), await add(devices)
     assert not await is_asked(early), "nobody is known"
-    assert not ann.display.node.admin.metadata, "made-up names are not stored"
+    assert list(ann.display.node.admin.metadata) == [ann.app.member.me.id], "only the creator"
     assert ann.app.member.name_of(early.app.member.me.id) == early.app.member.me.name
     await choose_name(ann, "Ann")
     assert not await is_asked(early), "it was here first"
@@ -227,14 +246,16 @@ async def test_people_and_owners_stay_the_same_under_a_new_link(devices: Devices
 async def test_damaged_entries_are_ignored_and_their_number_is_limited(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(identity, "MAX_LISTED", 2)
-    ann = await add(devices, creates=True)
+    monkeypatch.setattr(identity, "MAX_LISTED", 3)
+    await add(devices, creates=True)
+    ann = await add(devices)
+    (creator,) = listed(ann)
     entries = {"person:a": b"[", "person:b": '["\u202e",99,false]'.encode()}
     await ann.display.node.admin.set_metadata(entries)
     await ann.click("own-person")
     ann.page.submit(name="Ann", colour="1")
     await ann.page.finish()
-    assert (listed(ann), ann.app.member.me.name) == (["?"], "Ann")
+    assert (listed(ann), ann.app.member.me.name) == (["?", creator], "Ann")
 
 
 @pytest.mark.slow

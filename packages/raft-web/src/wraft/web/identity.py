@@ -1,8 +1,8 @@
 """The identity of this browser's user, who may have several devices and may be an owner.
 
 A browser has one `Profile`, which it uses when entering new clusters. A cluster's metadata, which
-keepers store encrypted, lists the people who have chosen a name. When a user picks a listed name on
-a new device, that device adopts the entry. Nothing is verified, because members trust each other.
+keepers store encrypted, lists its creator and the people who have chosen a name. A new device
+adopts the entry that its user picks. Nothing is verified, because members trust each other.
 """
 
 from __future__ import annotations
@@ -136,7 +136,7 @@ def save_profile(area: Area, profile: Profile) -> None:
 class _Entry(msgspec.Struct, frozen=True, array_like=True):
     """A person in the metadata."""
 
-    name: str
+    name: str  # "" if they have not chosen one
     colour: int
     is_owner: bool
 
@@ -161,8 +161,9 @@ class Directory:
         for person, value in entries.items():
             with suppress(msgspec.DecodeError):  # Any member can set metadata.
                 entry = _decode_entry(value)
-                name, colour = clean_name(entry.name) or "?", entry.colour % len(COLOURS)
-                self.profiles[person] = Profile(name, colour, chosen=True, id=person)
+                name = clean_name(entry.name or _made_up_name(person)) or "?"
+                colour = entry.colour % len(COLOURS)
+                self.profiles[person] = Profile(name, colour, chosen=bool(entry.name), id=person)
                 if entry.is_owner:
                     self.owners.add(person)
 
@@ -208,7 +209,7 @@ class Identity:
         person, own, listed = self._notes.person, self._own, self.directory.profiles
         if self._notes.is_renamed:
             return replace(own, id=person)
-        if person in listed:
+        if person in listed and listed[person].chosen:
             return listed[person]
         if own.chosen and all(one.name != own.name for one in listed.values()):
             return replace(own, id=person)
@@ -229,9 +230,10 @@ class Identity:
         self._note(has_arrived=True)
 
     def candidates(self) -> list[Profile]:
-        """Return the listed people by name, unless the user has a name here."""
+        """Return the other listed people by name, unless the user has a name here."""
         listed = () if self.profile.chosen else self.directory.profiles.values()
-        return sorted(listed, key=lambda one: one.name.casefold())
+        others = (one for one in listed if one.id != self._notes.person)
+        return sorted(others, key=lambda one: (one.chosen, one.name.casefold()))
 
     def rename(self, name: str, colour: int) -> None:
         """Change the name and the colour."""
@@ -255,10 +257,12 @@ class Identity:
     def unpublished(self) -> dict[str, bytes]:
         """Return the metadata that the cluster lacks about this person."""
         profile, listed = self.profile, self.directory.metadata
-        entry = msgspec.json.encode(_Entry(profile.name, profile.colour, self.is_owner))
+        name = profile.name if profile.chosen else ""
+        is_needed = profile.chosen or (self.is_owner and not self.directory.owners)
+        entry = msgspec.json.encode(_Entry(name, profile.colour, self.is_owner))
         if listed.get(profile.id) == entry:
             self._note(is_renamed=False)  # From now on, follow their other devices.
-        elif profile.chosen and (profile.id in listed or len(listed) < MAX_LISTED):
+        elif is_needed and (profile.id in listed or len(listed) < MAX_LISTED):
             return {profile.id: entry}
         return {}
 

@@ -305,7 +305,7 @@ class PeopleBar:
         entry = identity.unpublished()
         if not has_data(status):
             return
-        if not identity.has_arrived and not identity.candidates():
+        if not identity.has_arrived and not any(one.chosen for one in identity.candidates()):
             identity.arrive()
         elif not identity.has_arrived and self.app_asks_who and self._edited is None:
             self._ask()
@@ -370,7 +370,7 @@ class PeopleBar:
         others = [h.li(one.name, style=_colour(one.colour)) for one in self.people.others]
         known = [
             button(
-                one.name,
+                one.name if one.chosen else f"I created this {self._document.settings.noun}",
                 "known-person",
                 partial(self._pick, one),
                 "",
@@ -383,6 +383,7 @@ class PeopleBar:
         if known:
             title, hint = "Who are you?", "Pick your name if you have been here before."
         is_listed = profile.id in self.identity.directory.profiles
+        name = profile.name if profile.chosen else "the organiser"
         return h.form(
             # With the focus on the first name, a stray key would pick it.
             h.h2(title, id="raft-profile", tabindex=-1 if known else None, autofocus=bool(known)),
@@ -409,8 +410,7 @@ class PeopleBar:
             h.p(
                 h.button("Save", type="submit", class_="primary", data_testid="save-person"),
                 button("Not now" if known else "Cancel", "cancel-person", self._close, ""),
-                is_listed
-                and button(f"I am not {profile.name}", "other-person", self._leave, "text"),
+                is_listed and button(f"I am not {name}", "other-person", self._leave, "text"),
                 class_="buttons",
             ),
             on_submit=self._save,
@@ -456,7 +456,9 @@ class PeopleBar:
         name, noun = profile.name, self._document.settings.noun
         is_owner = profile.id in self.identity.directory.owners
         question = ""
-        if is_owner != self.identity.is_owner:  # One of the two would become an owner.
+        if not profile.chosen:
+            name, question = "the organiser", f"Are you the organiser, who created this {noun}?"
+        elif is_owner != self.identity.is_owner:  # One of the two would become an owner.
             verb = "is" if is_owner else "would become"
             question = f"{name} {verb} an owner of this {noun}. Are you {name}?"
         elif is_typed:
