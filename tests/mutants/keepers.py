@@ -86,8 +86,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a page saves an empty state before a repair",
         "test_windows_with_a_random_state_say_so_and_offer_their_own",
         "web/shell/member_runner.py",
-        "keep_corrupt(node.state)",
-        "keep_corrupt(page.make_state())",
+        "keep_corrupt(node.contents)",
+        "keep_corrupt(node.contents._replace(state=page.make_state()))",
     ),
     Mutant(
         "a member whose replay differs takes a snapshot when it stops",

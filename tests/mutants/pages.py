@@ -244,6 +244,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "    }",
     ),
     Mutant(
+        "a copy loses its timers",
+        "test_a_copy_keeps_its_timers_and_never_reuses_their_ids",
+        "core/journal/startup.py",
+        "        machine.timeline = contents.timeline\n",
+        "",
+    ),
+    Mutant(
         "what was submitted early is lost with the tab",
         "test_what_is_submitted_before_python_runs_outlives_the_tab_and_goes_to_its_list",
         "web/static/last_view.js",
@@ -342,7 +349,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "the state of a clone is not kept",
         "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
         "web/shell/old_versions.py",
-        ' and self.keep(node.state, "cloned")',
+        ' and self.keep(node.contents, "cloned")',
         "",
     ),
     Mutant(

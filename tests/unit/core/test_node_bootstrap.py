@@ -10,6 +10,7 @@ from wraft.core import StorageFailed, prepare_bootstrap
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.timeline import Contents, Timeline
 
 
 async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
@@ -45,7 +46,7 @@ def with_items(**values: str) -> KeyValue:
 
 async def test_the_first_state_reaches_members_that_join_and_survives_a_restart() -> None:
     storage, network = MemoryStorage(), MemoryNetwork()
-    await prepare_bootstrap(storage, A, with_items(first="1"))
+    await prepare_bootstrap(storage, A, Contents(with_items(first="1"), Timeline()))
     async with member(A, storage=storage, network=network), member(B, network=network) as other:
         await eventually(lambda: items(other) == {"first": "1"})
         assert await other.propose(Put("first", "2")) == "1"
@@ -56,6 +57,6 @@ async def test_the_first_state_reaches_members_that_join_and_survives_a_restart(
 async def test_a_first_state_that_does_not_fit_starts_no_cluster() -> None:
     storage = MemoryStorage(quota=1000)
     with pytest.raises(StorageFailed):
-        await prepare_bootstrap(storage, A, with_items(first="x" * 2000))
+        await prepare_bootstrap(storage, A, Contents(with_items(first="x" * 2000), Timeline()))
     async with member(A, storage=storage) as node:
         assert (node.status().voters, items(node)) == ((), {})

@@ -19,6 +19,7 @@ from wraft.core.errors import MissingRelease
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.releases import releases_of
+from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.core.types import CLOSED
 
 ONE = Code()
@@ -253,7 +254,11 @@ async def test_a_release_is_imported_only_if_the_log_needs_it(builds: Builds) ->
 
 async def test_imported_data_begins_a_cluster_with_its_release(builds: Builds) -> None:
     devices, one, two = Devices(), builds.build(ONE), builds.build(ONE, TWO)
-    await prepare_bootstrap(devices.storages.setdefault("ann", MemoryStorage()), "ann", one(last=7))
+    await prepare_bootstrap(
+        devices.storages.setdefault("ann", MemoryStorage()),
+        "ann",
+        Contents(one(last=7), Timeline()),
+    )
     async with devices.open("ann", one) as ann:
         await enter(ann, one.save("Typo", 26))
     async with devices.open("ann", two) as ann:

@@ -31,7 +31,7 @@ async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majorit
     ):
         await eventually(lambda: new.status().peers_in_cluster == (A,))
         before, copy = new.status(), KeyValue()
-        index = await new.admin.fetch_state(A, copy)
+        index, _ = await new.admin.fetch_state(A, copy)
         assert copy.items == {"x": "committed"}
         assert index == one.status().commit_index < one.status().last_log_index
         assert (new.status(), items(new)) == (before, {})
@@ -61,7 +61,7 @@ async def test_a_peer_without_a_newer_state_sends_none() -> None:
     async with three() as (one, other, _):
         await other.propose(Put("x", "1"))
         copy = KeyValue()
-        assert await one.admin.fetch_state(B, copy, newer_than=1000) == 0
+        assert (await one.admin.fetch_state(B, copy, newer_than=1000))[0] == 0
         assert copy.items == {}
 
 

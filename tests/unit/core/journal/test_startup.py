@@ -7,7 +7,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.errors import StorageFailed, Superseded, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import bootstrap_record, first_record, restore, synced_record
-from wraft.core.journal.startup import MAX_NONCES, open_journal, prepare_bootstrap, record_start
+from wraft.core.journal.startup import MAX_NONCES, open_journal, record_start
 from wraft.core.memory import MemoryStorage
 from wraft.core.wire.records import Incarnation
 
@@ -47,13 +47,6 @@ async def test_a_bootstrap_that_a_crash_interrupted_is_completed(*, bootstrap: b
     storage = MemoryStorage()
     storage.records = [first_record("a", bootstraps=True)]
     await open_journal(storage, "a", bootstrap=bootstrap, cluster="c1")
-    assert storage.records == [first_record("a", bootstraps=True), bootstrap_record("a", "c1")]
-
-
-async def test_a_new_member_can_be_told_to_start_a_cluster_when_it_starts_next() -> None:
-    storage = MemoryStorage()
-    await prepare_bootstrap(storage, "a")
-    await open_journal(storage, "a", bootstrap=False, cluster="c1")
     assert storage.records == [first_record("a", bootstraps=True), bootstrap_record("a", "c1")]
 
 

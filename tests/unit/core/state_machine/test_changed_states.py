@@ -12,6 +12,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.introspection import serializer_of
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.state_machine.stored import CommandDecoder, StateDecoder
+from wraft.core.state_machine.timeline import Contents, Timeline
 
 
 def load(old: Any, new: Any) -> Any:
@@ -204,7 +205,7 @@ async def test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrat
             return {"things": data["items"]}
 
     storage = MemoryStorage()
-    await prepare_bootstrap(storage, "a", Notes(["milk"]))
+    await prepare_bootstrap(storage, "a", Contents(Notes(["milk"]), Timeline()))
     network = MemoryNetwork()
     for state in Renamed(), NewVersion():
         async with Node(state, node_id="a", storage=storage, transport=network.transport()) as node:

@@ -15,6 +15,7 @@ import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
 from wraft.core.state_machine.releases import extract, is_same_code, read_release, releases_of
+from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.web.builder import BuildError
 from wraft.web.builder.inspection import empty_view, release_app
 from wraft.web.builder.project import read_app
@@ -254,7 +255,7 @@ def test_a_state_with_its_own_snapshots_gets_releases(tmp_path: Path) -> None:
 def test_a_file_of_release_1_opens_in_release_3(project: Project) -> None:
     with project.imported():
         module = importlib.import_module("store.state")
-        file = encode_file("store", module.Shop({7: [module.Item("tea")]}))
+        file = encode_file("store", Contents(module.Shop({7: [module.Item("tea")]}), Timeline()))
     project.edit({"items": "things", "# more": migrate(RENAME)})
     project.build()
     project.edit({"things:": "stock:", ".things": ".stock"})
@@ -266,17 +267,19 @@ def test_a_file_of_release_1_opens_in_release_3(project: Project) -> None:
     project.build()
     with project.imported():
         module = importlib.import_module("store.state")
-        assert decode_file(file, "store", module.Shop()).stock == {7: [module.Item("tea")]}
+        assert decode_file(file, "store", module.Shop()).state.stock == {7: [module.Item("tea")]}
 
 
 def test_a_draft_migrates_a_file_of_the_latest_release(project: Project) -> None:
     with project.imported():
-        file = encode_file("store", importlib.import_module("store.state").Shop({7: []}))
+        file = encode_file(
+            "store", Contents(importlib.import_module("store.state").Shop({7: []}), Timeline())
+        )
     project.edit({"items": "things", "# more": migrate(RENAME)})
     with project.imported():
         shop = importlib.import_module("store.state").Shop
         releases_of(shop).is_draft = True
-        assert decode_file(file, "store", shop()).things == {7: []}
+        assert decode_file(file, "store", shop()).state.things == {7: []}
 
 
 def test_an_edited_copy_is_refused_until_its_checksum_is_replaced(project: Project) -> None:

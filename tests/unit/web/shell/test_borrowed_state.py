@@ -29,13 +29,13 @@ class Page:
             document, cast("Any", self), list, partial(setattr, self, "borrowed")
         )
 
-    async def fetch_state(self, peer: str, into: list[str], *, newer_than: int) -> int:
+    async def fetch_state(self, peer: str, into: list[str], *, newer_than: int) -> tuple[int, Any]:
         self.asked.append(peer)
         answer = self.answers[peer]
         if isinstance(answer, Exception):
             raise answer
         into.append(peer)
-        return answer if answer > newer_than else 0
+        return answer if answer > newer_than else 0, into
 
     async def poll(self, status: Status) -> list[str]:
         """Let a second pass; return who was asked."""

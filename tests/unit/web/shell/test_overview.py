@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Browser
 from wraft.core import StorageInUse
+from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.storage.indexeddb.fake import fake_browser
 from wraft.transport.common.cluster_key import Durability, Kind, durability_of, kind_of, new_key
 from wraft.web.shell import overview
@@ -109,7 +110,7 @@ async def test_a_new_cluster_is_kept_by_default_if_the_site_has_a_keeper(
 @pytest.mark.parametrize("kind", Kind)
 async def test_a_file_opens_as_the_kind_that_saved_it(opened: Opened, kind: Kind) -> None:
     opened.page.settings = replace(opened.page.settings, keepers=("/keeper",))
-    text = encode_file("counter", opened.browser.app.make_state(), kind)
+    text = encode_file("counter", Contents(opened.browser.app.make_state(), Timeline()), kind)
     await opened.overview._open_file(Mock(size=len(text), text=AsyncMock(return_value=text)))
     assert [kind_of(key) for key, _ in opened.entered] == [kind]
 

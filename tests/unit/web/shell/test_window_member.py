@@ -18,6 +18,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.observability.events import Event, RoleChanged
 from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import until
@@ -167,7 +168,7 @@ async def test_a_borrowed_state_is_not_shown_with_changes_that_it_may_include(
         await make_member(html, node).propose(Add(5))
     async with make_node(queue, bootstrap=False) as node:
         member = make_member(html, node)
-        member.borrowed = Counter(5)
+        member.borrowed = Contents(Counter(5), Timeline())
         member.propose(Add(1))
         assert member.optimistic_state == Counter(6)
 

@@ -10,6 +10,7 @@ import pytest
 from msgspec import Struct
 
 from booking.state import Plan, Slot
+from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.web.storage.data_file import BadFile, decode_file, encode_file
 
 
@@ -62,9 +63,9 @@ class OwnSnapshots:
     ],
 )
 def test_a_file_gives_back_its_state(state: Any, part: str) -> None:
-    text = encode_file("app", state)
-    assert json.loads(text).keys() == {"app", "state_version", part}
-    assert repr(decode_file(text, "app", type(state)())) == repr(state)
+    text = encode_file("app", Contents(state, Timeline()))
+    assert json.loads(text).keys() == {"app", "state_version", "now", part}
+    assert repr(decode_file(text, "app", type(state)()).state) == repr(state)
 
 
 FIELDS = msgspec.to_builtins(TodoState(name="Shop"))
@@ -75,7 +76,7 @@ def file(**changes: object) -> str:
 
 
 def test_a_file_of_an_older_version_gets_the_defaults_of_new_fields() -> None:
-    assert decode_file(file(state_version=0, state={}), "todo", TodoState()) == TodoState()
+    assert decode_file(file(state_version=0, state={}), "todo", TodoState()).state == TodoState()
 
 
 class Renamed(Struct):
@@ -92,10 +93,10 @@ class Migrated(Renamed):
 
 @pytest.mark.parametrize("number", [0.5, inf], ids=["state", "snapshot"])
 def test_a_file_with_a_renamed_field_is_refused_or_migrated(number: float) -> None:
-    text = encode_file("app", Numbers([number]))
+    text = encode_file("app", Contents(Numbers([number]), Timeline()))
     with pytest.raises(BadFile, match=r"does not fit .* Renamed has no field `values`"):
         decode_file(text, "app", Renamed())
-    assert decode_file(text, "app", Migrated()) == Migrated([number])
+    assert decode_file(text, "app", Migrated()).state == Migrated([number])
 
 
 @pytest.mark.parametrize(
@@ -115,6 +116,8 @@ def test_a_file_with_a_renamed_field_is_refused_or_migrated(number: float) -> No
             "damaged .Expected `object`, got `array` - at `..todos`",
         ),
         (file(state={**FIELDS, "revision": 2**64}), "damaged"),
+        (file(timers={1: [0, ""]}), "damaged"),
+        (file(now=1e308), "not saved by this page"),
         (file(snapshot="AAAA"), "damaged"),
     ],
 )

@@ -27,6 +27,7 @@ from wraft.core.interfaces import State, Storage
 from wraft.core.journal.forced_recovery import Backup
 from wraft.core.journal.startup import begin_with_snapshot
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.state_machine.timeline import Contents
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import MembersChange, StateChunk
 
@@ -355,12 +356,12 @@ class Admin:
         *,
         newer_than: Index = 0,
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> Index:
+    ) -> tuple[Index, Contents]:
         """Copy a connected peer's state to ``into``, without affecting this member.
 
         This needs neither a leader nor a majority, and works before this member has joined a
         cluster. The copy contains only committed commands, but **may lack the newest**. Returns the
-        index of its last entry, or 0 if the peer has no state to send, leaving ``into`` unchanged.
+        index of its last entry (0 if the peer has no state to send), and ``into`` with its timers.
 
         :param into: a new, empty state that no node uses
         :param newer_than: the peer sends its state only if it has applied entries after this one
@@ -392,7 +393,7 @@ class Admin:
             raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
         if copy.index:
             machine.restore(copy.data, copy.state_version)
-        return copy.index
+        return copy.index, Contents(into, machine.timeline)
 
     async def _change(
         self, change: MembersChange, seconds: float | None, expected_index: Index = 0

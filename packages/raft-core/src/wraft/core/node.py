@@ -50,6 +50,7 @@ from wraft.core.observability.status import Status, status_of_member
 from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, OWNER, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.state_machine.timeline import Contents
 from wraft.core.types import NodeId, RequestId, Role, is_keeper
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
@@ -548,6 +549,11 @@ class Node(Generic[Command, Result]):
     def state(self) -> Any:
         """This member's local replica. Access is free, but it may be stale: see ``read``."""
         return self._machine.state
+
+    @property
+    def contents(self) -> Contents:
+        """``state`` with its clock and timers, for ``prepare_bootstrap``. Do not modify it."""
+        return Contents(self._machine.state, self._machine.timeline)
 
     def now(self) -> float:
         """Estimate the ``Context.now`` of a command that is proposed now.

@@ -1,6 +1,6 @@
 """`Room.optimistic_state`: a copy of the state with a window's pending changes applied."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from copy import deepcopy
 from itertools import takewhile
@@ -8,9 +8,11 @@ from types import GenericAlias
 from typing import Any
 
 import msgspec
+from msgspec.msgpack import encode
 
 from wraft.core.state_machine.commands import Guess, NotOptimistic
 from wraft.core.state_machine.introspection import apply_function, types_of_apply
+from wraft.core.state_machine.timeline import Contents, Timeline, Timer
 from wraft.web.app import Change
 
 
@@ -21,13 +23,17 @@ class OptimisticState:
         self._failed: set[Change] = set()
         self._not_optimistic: set[Change] = set()
 
-    def of(self, state: Any, changes: Iterable[Change], context: Guess) -> Any:
-        """Return a copy with these changes, or `state` itself if none can be shown."""
+    def of(
+        self, base: Contents, changes: Iterable[Change], guess: Callable[..., Guess]
+    ) -> Contents:
+        """Return a copy with these changes, or `base` itself if none can be shown."""
+        state, old = base
         pending = [change for change in changes if change.error is None]
         self._failed.intersection_update(pending)
         self._not_optimistic.intersection_update(pending)
         while shown := self._shown(pending):
             copy = deepcopy(state) if hasattr(state, "snapshot") else _copy(state, type(state))
+            timeline = Timeline(old.cluster, old.now, old.next_timer, dict(old.timers))
             apply = apply_function(copy)
             # Round-trip the command as the log would: the state may keep an argument, and an
             # int may have been passed for a float.
@@ -35,14 +41,16 @@ class OptimisticState:
             commands = _copy([change.command for change in shown], kind)
             for change, command in zip(shown, commands, strict=True):
                 try:
-                    apply(command, context)
+                    apply(command, context := guess(first_timer=timeline.next_timer))
+                    for number, timer in context.timers.items():
+                        timeline.update({number: timer and Timer(timer[0], encode(timer[1]))})
                 except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
                     is_hidden = isinstance(error, NotOptimistic)
                     (self._not_optimistic if is_hidden else self._failed).add(change)
                     break  # It may have changed the copy: start again.
             else:
-                return copy
-        return state
+                return Contents(copy, timeline)
+        return base
 
     def _shown(self, pending: list[Change]) -> list[Change]:
         # What follows a hidden outcome may depend on it, so any guess could be wrong.
@@ -53,6 +61,6 @@ class OptimisticState:
 def _copy(value: Any, kind: Any) -> Any:
     """Msgspec copies many times faster than `deepcopy`; see `make bench-list`."""
     with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
-        data = msgspec.msgpack.encode(value)
+        data = encode(value)
         return msgspec.msgpack.decode(data, type=kind)  # noqa: TID251  (our own data)
     return deepcopy(value)

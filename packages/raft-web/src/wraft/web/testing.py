@@ -27,6 +27,7 @@ from urllib.parse import quote
 
 from wraft.core import RaftError, Refused
 from wraft.core.state_machine.commands import Guess
+from wraft.core.state_machine.timeline import Contents
 from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
@@ -425,9 +426,10 @@ class _Room:
 
     @property
     def optimistic_state(self) -> Any:
-        replica = self._visit.replica
-        context = Guess(self.me.id, replica.now, replica.machine.version, is_owner=self.is_owner)
-        return self._optimistic.of(self.state, self.changes, context)
+        machine, now = self._visit.replica.machine, self._visit.replica.now
+        guess = partial(Guess, self.me.id, now, machine.version, is_owner=self.is_owner)
+        base = Contents(self.state, machine.timeline)
+        return self._optimistic.of(base, self.changes, guess).state
 
     @property
     def status(self) -> NoReturn:

@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Callable, Sequence
 from functools import partial
 from secrets import token_hex
-from typing import Any, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -20,7 +20,7 @@ from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
 from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
-from wraft.core.interfaces import Journal, State, Storage, TearingStorage
+from wraft.core.interfaces import Journal, Storage, TearingStorage
 from wraft.core.journal.records import (
     BOOTSTRAP_TERM,
     bootstrap_record,
@@ -30,6 +30,7 @@ from wraft.core.journal.records import (
     synced_record,
 )
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.state_machine.timeline import Contents
 from wraft.core.types import CONFIGURATION, NodeId, Release
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
@@ -91,31 +92,29 @@ def latest_configuration(restored: Restored) -> Configuration:
     return Configuration() if restored.snapshot is None else restored.snapshot.configuration
 
 
-async def prepare_bootstrap(
-    storage: Storage, node_id: NodeId, state: State[Any, Any] | None = None
-) -> None:
+async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Contents) -> None:
     """Prepare a new member to bootstrap a cluster on its next start.
 
     :param storage: an empty storage, not yet loaded; it is closed on return
-    :param state: the cluster's initial data, which joining members receive as a snapshot. After
+    :param contents: the cluster's initial data, which joining members receive as a snapshot. After
         an error or a crash, the member has none of it and does not bootstrap
     :raises StorageFailed: the storage rejected a record
-    :raises InvalidState: ``state`` cannot be saved
+    :raises InvalidState: the state cannot be saved
     """
     try:
-        machine = None if state is None else StateMachine(state)
+        machine = StateMachine(contents.state)
+        machine.timeline = contents.timeline
+        machine.use_release(machine.own.release)
+        first = Configuration(
+            (node_id,),
+            cluster=token_hex(8),
+            state_version=machine.supported_version,
+            app=machine.app,
+            release=machine.release,
+        )
         await storage.load()
-        await append_and_wait(storage, first_record(node_id, bootstraps=machine is None))
-        if machine is not None:
-            machine.use_release(machine.own.release)
-            first = Configuration(
-                (node_id,),
-                cluster=token_hex(8),
-                state_version=machine.supported_version,
-                app=machine.app,
-                release=machine.release,
-            )
-            await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
+        await append_and_wait(storage, first_record(node_id))
+        await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
     finally:
         await storage.close()
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from heapq import heapify, heappop, heappush
 from math import inf
-from typing import Final
+from typing import Any, Final, NamedTuple
 
 from msgspec import Struct
 
@@ -87,3 +87,10 @@ class Timeline(Struct, array_like=True, dict=True):
             yield number, self.timers.pop(number).command
         for item in waiting:
             heappush(self._heap, item)
+
+
+class Contents(NamedTuple):
+    """A State with its clock and timers. A copy needs both, because a State stores timer ids."""
+
+    state: Any
+    timeline: Timeline

@@ -36,6 +36,7 @@ from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
+    from wraft.core.state_machine.timeline import Contents
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.administration.new_link import NewLink
@@ -135,9 +136,9 @@ class MemberDisplay:
         self.document.refresh_app()
         self._check_newcomer_soon()
 
-    def _borrow(self, state: Any) -> None:
+    def _borrow(self, contents: Contents) -> None:
         if self._borrowed is not None:
-            self.room.borrowed = state
+            self.room.borrowed = contents
             self._choose_screen()
 
     def _check_newcomer(self) -> None:
@@ -180,7 +181,7 @@ class MemberDisplay:
 
     def _poll_versions(self, status: Status) -> None:
         if self.old_versions is not None:
-            self.old_versions.poll(self.node.state, status)
+            self.old_versions.poll(self.node.contents, status)
 
     def _keep_title(self) -> None:
         """Save the title of the page, if the app has changed it."""
@@ -224,7 +225,7 @@ class MemberDisplay:
     def _save_file(self) -> None:
         """Save what the user sees, including pending changes, as the storage may be full."""
         try:
-            text = encode_file(self.store.app, self.room.optimistic_state, self.store.kind)
+            text = encode_file(self.store.app, self.room.optimistic_contents, self.store.kind)
         except Exception as error:  # noqa: BLE001  (the app's code)
             self.document.messages.show(f"The file could not be made: {error_text(error)}.")
         else:

@@ -168,7 +168,7 @@ class MemberRunner:
             queue=PendingChangeStore(
                 store, document.window.sessionStorage, self._on_fragile_changes
             ),
-            keep_corrupt=lambda _: self._old_versions.keep_corrupt(node.state),
+            keep_corrupt=lambda _: self._old_versions.keep_corrupt(node.contents),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
         internals = Internals(
@@ -207,7 +207,7 @@ class MemberRunner:
             restart=partial(self._restart, node),
             local_space=partial(self._local_space, storage),
             with_names=room.presence.names.put_into,
-            keep_copy=lambda: self._old_versions.keep(room.optimistic_state, "replaced"),
+            keep_copy=lambda: self._old_versions.keep(room.optimistic_contents, "replaced"),
             on_removed=new_link.offer,
         )
         keeping = None

@@ -33,6 +33,7 @@ from wraft.web.storage.data_file import BadFile, decode_file, encode_file
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
+    from wraft.core.state_machine.timeline import Contents
     from wraft.web.app import FullRoom
     from wraft.web.document import Document
 
@@ -93,7 +94,7 @@ class DailyVersions:
             return zlib.decompress(str(self._store.area.getItem(item)).encode("latin-1")).decode()
         return ""
 
-    def poll(self, state: Any, status: Status) -> None:
+    def poll(self, contents: Contents, status: Status) -> None:
         """Save today's version if there is none. Call this at startup and periodically."""
         if (now := time.time()) < self._next_check or not has_data(status) or status.state_error:
             return
@@ -102,12 +103,12 @@ class DailyVersions:
         is_due = all(_day(_saved_at(item)) != _day(now) for item in items)
         if is_due and status.quota.state_bytes < QUOTA:  # A larger one is not worth compressing.
             with suppress(Exception):  # The app's code may raise, and the browser may refuse.
-                self._save(state, now, latest=next(iter(items), ""))
+                self._save(contents, now, latest=next(iter(items), ""))
         self._trim(now)
 
-    def _save(self, state: Any, now: float, latest: str) -> None:
-        store, text = self._store, encode_file(self._store.app, state)
-        if text != encode_file(store.app, self._make_state()):
+    def _save(self, contents: Contents, now: float, latest: str) -> None:
+        store, text = self._store, encode_file(self._store.app, contents)
+        if not _is_empty(contents, self._make_state()):
             self.add(text, now)
             if text == self.read(latest):
                 store.area.removeItem(latest)
@@ -130,6 +131,11 @@ class DailyVersions:
                 space -= size
             else:
                 area.removeItem(item)
+
+
+def _is_empty(contents: Contents, empty: Any) -> bool:
+    nothing = contents._replace(state=empty)
+    return not contents.timeline.timers and encode_file("", contents) == encode_file("", nothing)
 
 
 def _day(seconds: float) -> date:
@@ -176,13 +182,13 @@ class OldVersions:
         def on_status(status: Status) -> None:
             nonlocal was_unreadable
             # The journal of a clone never starts again. If its state is not kept, the user decides.
-            if status.stopped_by(Superseded) and self.keep(node.state, "cloned"):
+            if status.stopped_by(Superseded) and self.keep(node.contents, "cloned"):
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state_error is not None and not status.applied_index
             # A missing release is no loss: the updated page reads the snapshot.
             if is_unreadable and not (was_unreadable or status.missing_release):
-                self.keep(node.state, "unreadable")
+                self.keep(node.contents, "unreadable")
             was_unreadable = is_unreadable
 
         node.observe_status(on_status)
@@ -190,9 +196,9 @@ class OldVersions:
         self._add = missing and partial(self._ask_to_add, room=room, missing=missing)
         self.draw()
 
-    def poll(self, state: Any, status: Status) -> None:
+    def poll(self, contents: Contents, status: Status) -> None:
         """Save today's version, and retire the discarded states that have nothing more to add."""
-        self.daily.poll(state, status)
+        self.daily.poll(contents, status)
         is_current = status.leader and has_data(status) and not (status.error or status.state_error)
         if not is_current or status.applied_index <= self._compared_at:
             return
@@ -200,8 +206,8 @@ class OldVersions:
         self._compared_at = status.applied_index if versions and self._missing else inf
         for version in versions:
             with suppress(Exception):  # The app's code may raise.
-                old = decode_file(version.text, self._store.app, self._make_state())
-                if self._missing and not list(self._missing(state, old)):
+                old = decode_file(version.text, self._store.app, self._make_state()).state
+                if self._missing and not list(self._missing(contents.state, old)):
                     self._retire(version.text)
         self.draw()
 
@@ -224,17 +230,17 @@ class OldVersions:
                 old.area.removeItem(item)
             else:
                 fits = False
-        if self._missing and (state := await old.read_open_state(self._make_state())) is not None:
-            fits &= self._store_version(encode_file(old.app, state, old.kind), "replaced")
+        if self._missing and (contents := await old.read_open_state(self._make_state())):
+            fits &= self._store_version(encode_file(old.app, contents, old.kind), "replaced")
         self._compared_at = 0
         return fits
 
-    def keep_corrupt(self, state: Any) -> None:
+    def keep_corrupt(self, contents: Contents) -> None:
         """Keep a state before it is repaired.
 
         :raises StorageFull: it does not fit, so the repair must wait
         """
-        if not self.keep(state, "corrupt"):
+        if not self.keep(contents, "corrupt"):
             raise StorageFull("this browser has no space for it")
 
     def _stored(self) -> list[_Version]:
@@ -247,21 +253,19 @@ class OldVersions:
     def _versions(self) -> list[_Version]:
         return self._stored() + ([self._unstored] if self._unstored else [])
 
-    def keep(self, state: Any, reason: Reason) -> bool:
+    def keep(self, contents: Contents, reason: Reason) -> bool:
         """Store a state next to the earlier ones, and return whether it may now be discarded.
 
         If it does not fit, the banner offers it until the page is closed. Once the user has deleted
         it there, the next call with the same reason returns True.
         """
         try:
-            text, nothing = (
-                encode_file(self._store.app, one, self._store.kind)
-                for one in (state, self._make_state())
-            )
+            text = encode_file(self._store.app, contents, self._store.kind)
+            is_empty = _is_empty(contents, self._make_state())
         except Exception:  # noqa: BLE001  (the app's code)
             return False
         self._compared_at = inf  # The current state is the one that is about to be discarded.
-        is_safe = text == nothing or self._store_version(text, reason)
+        is_safe = is_empty or self._store_version(text, reason)
         if self._waived == reason:
             is_safe, self._waived = True, ""
         self._unstored = None if is_safe else _Version(reason, text)
@@ -377,7 +381,7 @@ class OldVersions:
             self._document.messages.show("Wait until this device has joined again.", "note")
             return
         try:
-            old = decode_file(file, self._store.app, self._make_state())
+            old = decode_file(file, self._store.app, self._make_state()).state
         except BadFile as error:
             self._document.messages.show(str(error))
             return

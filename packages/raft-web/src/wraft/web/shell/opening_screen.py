@@ -160,7 +160,7 @@ class BorrowedState:
     async def _fetch(self, peer: str) -> None:
         state = self._make_state()
         try:
-            index = await self._admin.fetch_state(peer, state, newer_than=self._index)
+            index, contents = await self._admin.fetch_state(peer, state, newer_than=self._index)
         except UnsupportedVersion as error:
             _log.info("The state of %s cannot be shown: %s", peer, error)
             self.error = error
@@ -170,4 +170,4 @@ class BorrowedState:
         self._asked.discard(peer)
         if index > self._index:
             self._index, self.error = index, None
-            self._changed(state)
+            self._changed(contents)

@@ -188,14 +188,14 @@ class Overview:
         messages.clear()  # messages about earlier attempts
         try:
             text = await _read(file)
-            state = decode_file(text, app, self._make_state())
+            contents = decode_file(text, app, self._make_state())
         except BadFile as error:
             messages.show(f"{error} Nothing was changed.")
             return
         key = self._document.settings.new_key(kind_of_file(text), self._durability)
         store = ClusterStore(self._area, self._browser, app, key)
         try:
-            await store.create(state)
+            await store.create(contents)
         except StorageError as error:
             messages.show(
                 "This browser cannot store this file. Delete what you do not need, then try again "

@@ -19,6 +19,7 @@ from wraft.web.presence import MARK, PeopleBar
 
 if TYPE_CHECKING:
     from wraft.core import QueuedCommand
+    from wraft.core.state_machine.timeline import Contents
     from wraft.web.app import Change, Person
     from wraft.web.document import Document
     from wraft.web.identity import Identity
@@ -92,7 +93,7 @@ class WindowMember(BaseRoom):
 
     can_write = True
 
-    borrowed: Any = None
+    borrowed: Contents | None = None
     """The state of another device, while this one has none of its own."""
 
     def __init__(
@@ -124,18 +125,22 @@ class WindowMember(BaseRoom):
 
     @property
     def state(self) -> Any:
-        return self._node.state if self.borrowed is None else self.borrowed
+        return (self.borrowed or self._node).state
 
     @property
     def optimistic_state(self) -> Any:
-        changes = self.changes
+        return self.optimistic_contents.state
+
+    @property
+    def optimistic_contents(self) -> Contents:
+        base, changes = self.borrowed or self._node.contents, self.changes
         if self.borrowed is not None:  # It may include those that this device has sent before.
             changes = [change for change in changes if not change.was_proposed]
         if not changes:
-            return self.state
+            return base
         now, version = self._node.now(), self.status.state_version
-        context = Guess(self.presence.people.me.id, now, version, is_owner=self.is_owner)
-        return self._optimistic.of(self.state, changes, context)
+        guess = partial(Guess, self.presence.people.me.id, now, version, is_owner=self.is_owner)
+        return self._optimistic.of(base, changes, guess)
 
     @property
     def status(self) -> Status:

@@ -22,6 +22,7 @@ import msgspec
 
 from wraft.core import JournalDamaged, Node, StorageError, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork
+from wraft.core.state_machine.timeline import Contents
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
 from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
@@ -111,19 +112,19 @@ class ClusterStore:
             return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
         return LocalStorage(self.area, browser, *names, on_lost=on_lost)
 
-    async def create(self, state: Any) -> None:
-        """Store a new cluster that starts with this state.
+    async def create(self, contents: Contents) -> None:
+        """Store a new cluster that starts with these contents.
 
         :raises StorageError: the browser refuses; nothing is left of the cluster then
         """
         member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
         try:
-            await prepare_bootstrap(self.open(member), member, state)
+            await prepare_bootstrap(self.open(member), member, contents)
         except StorageError:
             await delete_cluster(self.area, self.browser, self.app, self.name)
             raise
 
-    async def read_open_state(self, empty: Any) -> Any:
+    async def read_open_state(self, empty: Any) -> Contents | None:
         """Replay the journal offline. Return None if there is none, or if the cluster is closed.
 
         The caller must hold the cluster's lock. Raises whatever prevents a member from starting.
@@ -132,7 +133,7 @@ class ClusterStore:
             return None
         storage, transport = self.open(member), MemoryNetwork().transport()
         async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
-            return None if node.status().closed else node.state
+            return None if node.status().closed else node.contents
 
     def item_key(self, item: str) -> str:
         """Return this cluster's key in local storage for one of the patterns above."""

@@ -6,18 +6,20 @@
 snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
 key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other file
 opens as a devices-only cluster, so that opening it never uploads private data.
+`now`, `next_timer` and `timers` are those of the `Timeline`.
 """
 
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 import msgspec
 
 from wraft.core import SnapshotState
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import SchemaMismatch, StateDecoder
+from wraft.core.state_machine.timeline import Contents, Timeline, Timer
 from wraft.transport.common.cluster_key import Kind
 from wraft.transport.common.decoding import Count, JsonDecoder
 
@@ -36,19 +38,23 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     app: str
     state_version: Count
     kind: Kind = Kind.DEVICES
+    now: Annotated[float, msgspec.Meta(ge=0, le=2**53)] = 0.0
+    next_timer: Count = 1
+    timers: dict[Count, Timer] = {}
     state: msgspec.Raw = msgspec.Raw()
     snapshot: bytes | None = None
 
 
-def encode_file(app: str, state: Any, kind: Kind = Kind.DEVICES) -> str:
-    """Return the text of a file with this state. Raises what the State's `snapshot` raises."""
-    version = stored_version(state)
+def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
+    """Return the text of a file. Raises what the State's `snapshot` raises."""
+    state, timeline = contents
+    head = app, stored_version(state), kind, timeline.now, timeline.next_timer, timeline.timers
     if isinstance(state, SnapshotState):
-        file = _File(app, version, kind, snapshot=state.snapshot())
+        file = _File(*head, snapshot=state.snapshot())
     elif fields := _exact_json(state):
-        file = _File(app, version, kind, state=msgspec.Raw(fields))
+        file = _File(*head, state=msgspec.Raw(fields))
     else:
-        file = _File(app, version, kind, snapshot=msgspec.msgpack.encode(state))
+        file = _File(*head, snapshot=msgspec.msgpack.encode(state))
     return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"
 
 
@@ -61,8 +67,8 @@ def _exact_json(state: Any) -> bytes | None:
     return None
 
 
-def decode_file(text: str, app: str, empty: Any) -> Any:
-    """Parse the state from a file's text, which is untrusted.
+def decode_file(text: str, app: str, empty: Any) -> Contents:
+    """Parse a file's text, which is untrusted.
 
     :param empty: a new state of the app, which may be modified
     :raises BadFile: the file belongs to another app, or is damaged
@@ -76,8 +82,11 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
         raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
     if file.state_version > stored_version(empty):
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
+    if file.next_timer <= max(file.timers, default=0):
+        raise BadFile("This file is damaged (`next_timer` is too low).")
+    timeline = Timeline(now=file.now, next_timer=file.next_timer, timers=file.timers)
     try:
-        return _decode_state(file, empty)
+        return Contents(_decode_state(file, empty), timeline)
     except SchemaMismatch as error:
         raise BadFile(f"This file does not fit this version of the page: {error}.") from error
     except Exception as error:  # The app's `restore` may raise anything.

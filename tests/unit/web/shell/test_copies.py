@@ -1,0 +1,116 @@
+"""Every way of copying the data also copies its timers."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable
+from unittest.mock import patch
+
+import pytest
+
+from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
+from wraft.core import Context
+from wraft.core.journal.forced_recovery import restore_backup
+from wraft.transport.common.cluster_key import new_key
+from wraft.web.page.urls import parse_fragment
+from wraft.web.storage.data_file import decode_file
+
+SET, DELAY = Add(0), 3600
+
+
+class Alarms(Counter):
+    def apply(self, command: Add, context: Context) -> int:
+        """`SET` adds 10 later and returns the timer's id. The negated id cancels it."""
+        if command == SET:
+            return context.call_at(context.now + DELAY, Add, 10)
+        if command.amount < 0:
+            context.cancel(-command.amount)
+            return 0
+        return super().apply(command, context)
+
+
+async def open_download(devices: Devices, browser: Browser, *buttons: str) -> Browser:
+    with patch.object(browser.page, "download") as download:
+        await browser.click(*buttons)
+    store = browser.store.with_key(new_key())
+    await store.create(decode_file(download.call_args.args[0], "counter", Alarms()))
+    await devices.open(browser, store.key)
+    return browser
+
+
+async def file(devices: Devices, browser: Browser) -> Browser:
+    return await open_download(devices, browser, "panel-toggle", "save-file")
+
+
+async def set_aside(devices: Devices, browser: Browser) -> Browser:
+    browser.display.panel._rejoin()
+    await devices.restarts(browser)
+    return await open_download(devices, browser, "save-old-version")
+
+
+async def borrowed(devices: Devices, browser: Browser) -> Browser:
+    await (await devices.add()).app.member.propose(Add(-2))
+    await devices.close(browser)  # the only voter
+    newcomer = await devices.add()
+    assert newcomer.display.room.borrowed
+    return await file(devices, newcomer)
+
+
+async def daily_version(devices: Devices, browser: Browser) -> Browser:
+    await devices.reload(browser)
+    await browser.click("panel-toggle", "earlier-versions", "restore-version", "confirm")
+    await browser.page.finish()
+    await devices.open(browser, str(parse_fragment(browser.page.window.location.hash).key))
+    return browser
+
+
+async def new_link(devices: Devices, browser: Browser) -> Browser:
+    await browser.click("invite", "new-link", "make-link")
+    await devices.restarts(browser)
+    return browser
+
+
+async def backup(devices: Devices, browser: Browser) -> Browser:
+    node, store = browser.display.node, browser.store.with_key(new_key())
+    await restore_backup(await node.admin.backup(), lambda: store.open(node.node_id), node.node_id)
+    await devices.open(browser, store.key)
+    return browser
+
+
+@pytest.fixture
+async def ann(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> Browser:
+    """The creator of a state that is empty except for timer 1. Timer 2 was cancelled."""
+    monkeypatch.setattr(CounterApp, "make_state", Alarms)
+    ann = await devices.add(bootstrap=True)
+    for command in SET, SET, Add(-2):
+        await ann.app.member.propose(command)
+    return ann
+
+
+async def total_later(browser: Browser) -> object:
+    clock = browser.display.node._started()._log_clock
+    with patch.object(clock, "_wall_clock", lambda: time.time() + 2 * DELAY):
+        return await browser.app.member.propose(Add(1)) - 1
+
+
+@pytest.mark.parametrize("route", [file, set_aside, borrowed, daily_version, new_link, backup])
+async def test_a_copy_keeps_its_timers_and_never_reuses_their_ids(
+    devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
+) -> None:
+    copy = await route(devices, ann)
+    assert copy.key != devices.key
+    assert await copy.app.member.propose(SET) == 3
+    assert await total_later(copy) == 20
+
+
+async def test_a_file_has_the_timers_of_pending_changes(devices: Devices, ann: Browser) -> None:
+    ben = await devices.add()
+    await devices.close(ann)  # the only voter
+    for command in SET, Add(99), SET, Add(-1):  # The second one is refused.
+        ben.app.member.propose(command)
+    room = ben.display.room
+    assert list(room.optimistic_contents.timeline.timers) == [3, 4]
+    assert list(ben.display.node.contents.timeline.timers) == [1]
+    await file(devices, ben)
+    assert await ben.app.member.propose(SET) == 5
+    assert await total_later(ben) == 30
