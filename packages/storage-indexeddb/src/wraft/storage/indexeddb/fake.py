@@ -116,13 +116,12 @@ class FakeDatabase:
         """Remove a transaction that has completed or failed."""
         self.stored.transactions.remove(transaction)
         self.schedule()
-        if not self.is_open:
-            self._disconnect()
+        self._disconnect()
 
     def _disconnect(self) -> None:
         stored = self.stored
-        if self in stored.connections and not stored.transactions:
-            stored.connections.remove(self)
+        if not stored.transactions:
+            stored.connections = [one for one in stored.connections if one.is_open]
             stored.waiting = [run for run in stored.waiting if not run()]
 
 
