@@ -166,7 +166,7 @@ class BorrowedState:
             self.error = error
             return
         except RaftError:
-            index = 0  # The next poll asks again.
+            index, contents = 0, None  # The next poll asks again.
         self._asked.discard(peer)
         if index > self._index:
             self._index, self.error = index, None
