@@ -16,7 +16,7 @@ from tests.unit.web.shell.test_old_versions import offered
 from wraft.core import Status
 from wraft.transport.common.cluster_key import Kind, kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import lost_majority
+from wraft.web.administration import lost_majority, new_link
 from wraft.web.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
@@ -103,22 +103,23 @@ async def test_new_links_and_restored_versions_keep_their_kind(
 
 
 async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
-    devices: Devices, keeper: TappedKeeper
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(new_link, "_CLOSE_TIMEOUT", 60)
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
     await is_saved_on_server(ann)
     await ann.click("invite")
     for name, saved in ("Only on our devices", "this device"), ("Always available", "a server"):
         await ann.click("change-kind")
+        await ann.until(devices.tasks[ann].done)
+        (old,) = await NativeKeeperTransport(ann.key, keeper.url).inspect()
+        assert old.keeper_id is None
         await devices.restarts(ann)
         await ann.shows("kind", name)
         await ann.shows("saving", f"Saved on {saved}.")
         assert (ann.app.member.state.total, ann.messages) == (7, [])
         assert await listed(ann) == [ann.store.name]
-    await ann.until(lambda: not ann.display.new_link._notes.old_keys)
-    (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
-    assert old.keeper_id is None
 
     await devices.close(ann)
     await delete_cluster(ann.area, ann.store.browser, "counter", ann.store.name)

@@ -47,6 +47,7 @@ _MAX_EARLIER: Final = 8
 _ATTEMPTS: Final = 5
 _TIMEOUT: Final = 10.0
 """Seconds to wait for other devices."""
+_CLOSE_TIMEOUT: Final = 3.0  # seconds
 _SETTLE_DELAY: Final = 0.3
 """Seconds. Long enough for a member to persist its commit index, and for a leader to send it."""
 _RETRY_INTERVAL: Final = 20.0
@@ -54,9 +55,10 @@ _RETRY_INTERVAL: Final = 20.0
 
 _MADE: Final = "This is the new link. Use “Invite” to send it to everybody who should stay."
 _NO_MAJORITY: Final = (
-    "Nothing was changed: too few devices are here, or the server does not answer. Wait for them. "
-    "If they will never return, first continue with this device's copy, from the menu."
+    "Nothing was changed: too few devices are here. Wait for them. If they will never return, "
+    "first continue with this device's copy, from the menu."
 )
+_NO_SERVER: Final = "Nothing was changed, because the server does not answer. Try again later."
 _EFFECTS: Final = {
     Kind.DEVICES: "The server deletes its copy, so you must be there together from then on.",
     Kind.KEPT: "This site's server gets an encrypted copy, which it cannot read.",
@@ -223,18 +225,22 @@ class NewLink:
         purpose = "This shuts out people who should not have the link."
         if self._kind is not self._store.kind:
             purpose = f"“{KIND_NAMES[self._kind]}” needs a new link. {_EFFECTS[self._kind]}"
-        content = (
-            h.h2("Make a new link?", id="raft-new-link"),
+        effects = (
             h.p(
                 f"{purpose} The old link then shows nothing newer, and neither does its view-only "
                 "link. People keep what they have seen so far."
             ),
             h.p("Only this device gets the new link. Send it to everybody who should stay."),
             h.p("Keep this page open until it shows the new link.", class_="quiet"),
+        )
+        cancel = "Close" if self._dialog or self._is_running("make") else "Keep this link"
+        content = (
+            h.h2("Make a new link?", id="raft-new-link"),
+            effects[:1] if self._dialog else effects,
             line("new-link-error", self._dialog, "problem", "alert"),
             h.p(
                 button(label, "make-link", self._on_make, "danger"),
-                button("Keep this link", "close-new-link", self._close_dialog, "", autofocus=True),
+                button(cancel, "close-new-link", self._close_dialog, "", autofocus=True),
                 class_="buttons",
             ),
         )
@@ -261,7 +267,7 @@ class NewLink:
         """Ask whether to make a new link, by default of the same kind."""
         if not self._is_running("make"):
             self._kind = kind or self._store.kind
-        self._dialog = _NO_MAJORITY if self._lacks_majority() else ""
+        self._dialog = self._why_no_majority() if self._lacks_majority() else ""
 
     def change_kind(self, kind: Kind) -> None:
         """Move to a link of the other kind. This asks first if others use the current link."""
@@ -273,6 +279,9 @@ class NewLink:
 
     def _close_dialog(self) -> None:
         self._dialog = None
+
+    def _why_no_majority(self) -> str:
+        return _NO_SERVER if self._node.status().keepers else _NO_MAJORITY
 
     def _lacks_majority(self) -> bool:
         """Whether no leader can be expected, as opposed to an election being in progress."""
@@ -291,7 +300,7 @@ class NewLink:
         try:
             await self._close_cluster()
         except NoLeader:
-            failure = _NO_MAJORITY
+            failure = self._why_no_majority()
         except (OperationRefused, StorageFull) as error:
             failure = f"Nothing was changed: {error_text(error)}."
         except RaftError:
@@ -373,6 +382,9 @@ class NewLink:
     async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)
         self._store.move_to(new, time.time(), hide=self._is_private_change(new.kind))
+        if self._keepers is not None and (self._store.kind, new.kind) == (Kind.KEPT, Kind.DEVICES):
+            with suppress(RaftError):  # Try step 4 before the page says "Only on our devices".
+                await self._keepers.close_room(_CLOSE_TIMEOUT)
 
     async def _on_add(self) -> None:
         try:

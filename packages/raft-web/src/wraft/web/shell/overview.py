@@ -14,6 +14,7 @@ from wraft.transport.common.cluster_key import (
     InvalidInvitationError,
     Kind,
     durability_of,
+    kind_of,
     parse_invitation,
 )
 from wraft.web import html as h
@@ -102,6 +103,8 @@ class Overview:
             return h.li(text, delete, key=cluster.name)
         when = "old link" if bookmark.moved_to else f"last opened {self._date_text(bookmark.used)}"
         note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
+        if self._document.settings.keepers:
+            note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"
         enter = partial(self._enter, bookmark.key, bootstrap=False)
         open_ = button("Open", "continue", enter, "", aria_label=f"Open {title}, {when}")
         actions = h.span(open_, delete, class_="actions")
