@@ -15,7 +15,7 @@ from filelock import FileLock  # It has other calls for Windows.
 for module in ("fcntl", "resource", "pwd", "grp", "termios"):
     sys.modules[module] = None
 for name in ("O_CLOEXEC", "O_DIRECTORY", "pread", "pwrite", "register_at_fork", "memfd_create"):
-    delattr(os, name)
+    vars(os).pop(name, None)
 del signal.SIGHUP, signal.SIGKILL, asyncio.open_unix_connection, asyncio.start_unix_server
 sys.exit(pytest.main(["-q", "-p", "no:xdist", "-p", "no:playwright", "-p", "no:hypothesispytest"]))
 """

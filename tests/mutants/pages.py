@@ -261,7 +261,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "today's version is taken only after the changes of others have arrived",
         "test_a_version_is_kept_before_the_changes_of_others_arrive_and_can_be_restored",
         "web/shell/member_display.py",
-        "        self._keep_daily_version(node.status())  # before the changes of others arrive\n",
+        "        self._poll_versions(node.status())  # before the changes of others arrive\n",
         "",
     ),
     Mutant(
@@ -322,14 +322,14 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_no_number_of_switches_deletes_a_version",
         "web/shell/old_versions.py",
         "        if self._waived == reason:",
-        "        if self._waived == reason or len(stored) >= MAX_VERSIONS:",
+        "        if self._waived == reason or len(self._stored()) >= MAX_VERSIONS:",
     ),
     Mutant(
         "a version counts as kept although the browser refused it",
         "test_a_version_that_does_not_fit_is_cleared_only_after_a_yes",
         "web/shell/old_versions.py",
-        "text)\n                is_safe = True",
-        "text)\n            is_safe = True",
+        "text)\n                return True",
+        "text)\n            return True",
     ),
     Mutant(
         "a repair continues although the state was not kept",

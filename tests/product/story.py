@@ -181,7 +181,7 @@ class Story:
             if holds(page):
                 return
             await self.wait(0.5)
-        raise BrokenPromise(promise, f"the page shows {_summary(page)}")
+        raise BrokenPromise(promise, f"the page shows {_summary(await device.look())}")
 
     async def check_on_server(self, facts: set[str], key: str) -> None:
         """Check that a newcomer gets these facts while nobody else is online."""
@@ -268,6 +268,7 @@ class Story:
     async def _converge(self) -> Element:
         """Return the list once everybody has it, saved and with no banner left, or nobody has."""
         people = list(self._people.values())
+        pages: list[Element] = []
         for number in range(1, _ROUNDS):
             await self.wait(_PAUSE)
             pages = [await person.look() for person in people]

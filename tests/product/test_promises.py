@@ -30,8 +30,8 @@ BUGS = {
     "private": ("web/shell/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
         "web/shell/member_display.py",
-        "self.room.optimistic_state",
-        "self.page.make_state()",
+        "self.room.optimistic_contents",
+        "type(own := self.node.contents)(self.page.make_state(), own.timeline)",
     ),
 }
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
-import select
 import signal
 import subprocess
 import sys
 import textwrap
 from collections.abc import AsyncIterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 
 from tests.headless.hosts.network import TIMEOUT, Network, network
-from tests.waiting import eventually
+from tests.waiting import eventually, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -127,9 +126,8 @@ def test_a_killed_test_leaves_no_process() -> None:
         [sys.executable, "-c", textwrap.dedent(script)], cwd=ROOT, stdout=subprocess.PIPE
     ) as test:
         assert test.stdout is not None
-        handles = [os.pidfd_open(pid) for pid in json.loads(test.stdout.readline())]
+        children = [Path(f"/proc/{pid}/status") for pid in json.loads(test.stdout.readline())]
         test.send_signal(signal.SIGKILL)
-    for handle in handles:
-        ended, _, _ = select.select([handle], [], [], TIMEOUT)
-        os.close(handle)
-        assert ended
+    for child in children:
+        with suppress(FileNotFoundError, ProcessLookupError):
+            wait_until(lambda: "(zombie)" in child.read_text())  # noqa: B023

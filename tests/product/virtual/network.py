@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from tests.product.virtual.processes import CURRENT, RANDOM, Machine, Process
-from wraft.introducer.clients import ClientSocket
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits as IntroducerLimits
 from wraft.introducer.room_rules import Introducer
 from wraft.keeper import KeeperServer, Limits

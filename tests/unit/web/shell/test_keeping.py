@@ -204,4 +204,4 @@ async def test_a_guest_restores_a_lost_copy_and_the_partner_keeps_its_changes(
     bob.page.click("rejoin")
     await devices.restarts(bob)
     await has_total(bob, 301)
-    assert offered(bob) == 21
+    assert offered(bob) == 321, "all that he saw, including what was pending"

@@ -10,7 +10,7 @@ from wraft.web.storage.cluster_store import (
     Bookmark,
     ClusterStore,
     StoredCluster,
-    clear_cluster,
+    delete_cluster,
     stored_clusters,
 )
 
@@ -50,7 +50,7 @@ class Browser:
 
     async def clear(self, cluster: str) -> None:
         page = FakePage(self.databases)
-        await clear_cluster(self.area, page.browser, "todo", cluster)
+        await delete_cluster(self.area, page.browser, "todo", cluster)
         assert page.proxies == set()
 
 

@@ -320,7 +320,9 @@ class NewLink:
         if self._lacks_majority():
             raise NoLeader("there is no leader")
         if node.status().state_error is not None:
-            raise OperationRefused("this page may not show the right data, so follow its advice first")
+            raise OperationRefused(
+                "this page may not show the right data, so follow its advice first"
+            )
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         if not self._note(next_key=new_key(self._store.durability, self._kind)):
