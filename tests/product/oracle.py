@@ -68,6 +68,8 @@ class Oracle:
         """How often each documented limit has excused a loss."""
         self._facts: dict[str, _Fact] = {}
         self._predecessors: dict[str, str] = {}
+        self.deletions: set[str] = set()
+        """The items that must stay deleted, because nothing has happened that brings them back."""
 
     # --- what people did --------------------------------------------------------------------------
 
@@ -92,6 +94,7 @@ class Oracle:
             fact.is_at_risk = True
 
     def on_copy_destroyed(self, person: str, *, only_pending: bool = False) -> None:
+        self.deletions.clear()  # They may have been pending.
         for fact in self._facts.values():
             if not (only_pending and fact.was_saved):
                 fact.holders.discard(person)
@@ -157,6 +160,8 @@ class Oracle:
 
     def check_outcome(self, page: Element) -> None:
         """Check the list on which everybody has ended up."""
+        for text in sorted(self.deletions & saved_facts(page)):
+            raise BrokenPromise("nothing typed vanishes", f"{text} was never deleted")
         for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):
             fact = self._facts[text]
             if not fact.holders and (fact.is_at_risk or not fact.was_saved):

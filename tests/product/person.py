@@ -77,6 +77,8 @@ class Person:
         page = await self.look()
         self._story.note(f"{self.name} presses {button.name or button.text or button.attributes}")
         question = page.text_of("question-title") if button.name == "confirm" else ""
+        if button.text in {"Undo", "Add it"} or button.matches(".retry"):
+            self._oracle.deletions.clear()
         if question.startswith("Delete"):  # It has warned that this is permanent.
             self._oracle.on_version_deleted(self.name)
         if question.startswith(("Restore from", "Continue with", "Replace")):
@@ -160,6 +162,8 @@ class Person:
         await self.click(button)
         if button.text == "✕":
             await self.press("confirm")
+        elif "not saved" not in (await self.look()).text_of("message"):
+            self._oracle.deletions.add(row.text)
 
     async def do_undo(self, _: int) -> None:
         offer = pick((await self.app()).all(".undo"), 0)

@@ -251,6 +251,8 @@ class Story:
         self.oracle.check_remains(set(re.findall(r"item\d+", readable)))
 
     def _note_disasters(self) -> None:
+        if self.is_forked:  # An older version has the items that were deleted later.
+            self.oracle.deletions.clear()
         if self.is_forked or Kind.DEVICES in map(kind_of, self.keys):
             self.oracle.on_disaster()
 

@@ -1,4 +1,4 @@
-"""What people can see and do. The package `virtual` implements it on a virtual clock."""
+"""What people can see and do. `virtual` implements it in virtual time, and `chromium` for real."""
 
 from __future__ import annotations
 

@@ -1,0 +1,61 @@
+// Runs before each page: injects a device's faults, and describes what the page shows.
+{
+  const faults = (window.faults ??= {});
+  const canSend = () => !["offline", "dead"].includes(faults.connectivity);
+  const canReceive = () => canSend() && faults.connectivity !== "deaf";
+  const sleep = (milliseconds) => new Promise((done) => setTimeout(done, milliseconds));
+
+  // Connections are reliable and ordered, so a fault only holds their messages back.
+  function queue(isOpen) {
+    let last = Promise.resolve();
+    return (deliver) => {
+      const due = faults.connectivity === "slow" && sleep(300);
+      last = last.then(async () => {
+        await due;
+        while (!isOpen()) await sleep(100);
+        deliver();
+      });
+    };
+  }
+  function impair(connection) {
+    const [outgoing, incoming] = [queue(canSend), queue(canReceive)];
+    const [send, close] = [connection.send.bind(connection), connection.close.bind(connection)];
+    connection.send = (data) => {
+      const copy = data.slice();
+      outgoing(() => [1, "open"].includes(connection.readyState) && send(copy));
+    };
+    connection.close = () => outgoing(close);
+    connection.addEventListener("message", (event) => {
+      if (!event.isTrusted) return;
+      event.stopImmediatePropagation();
+      incoming(() => connection.dispatchEvent(new MessageEvent("message", { data: event.data })));
+    });
+    return connection;
+  }
+  window.WebSocket = new Proxy(WebSocket, { construct: (kind, args) => impair(new kind(...args)) });
+
+  function wrap(owner, name, wrapper) {
+    const original = owner[name];
+    owner[name] = function (...args) {
+      return wrapper(() => original.apply(this, args), this);
+    };
+  }
+  function unlessFull(write, storage) {
+    if (!faults.full || storage === sessionStorage) return write();
+    throw new DOMException("The quota has been exceeded.", "QuotaExceededError");
+  }
+  wrap(RTCPeerConnection.prototype, "createDataChannel", (create) => impair(create()));
+  wrap(Storage.prototype, "setItem", unlessFull);
+  for (const name of ["add", "put"]) wrap(IDBObjectStore.prototype, name, unlessFull);
+  wrap(Date, "now", (now) => now() + 1000 * (faults.clockError ?? 0));
+  Object.defineProperty(navigator, "onLine", { get: () => faults.connectivity !== "offline" });
+
+  const elements = (window.elements = []);
+  window.describe = (node) => {
+    if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;
+    const attributes = Object.fromEntries([...node.attributes].map((one) => [one.name, one.value]));
+    if (node.matches("input")) Object.assign(attributes, { value: node.value, disabled: node.disabled });
+    const shown = [...node.childNodes].filter((one) => !one.matches?.("[hidden], script, noscript"));
+    return [node.localName, attributes, shown.map(describe), elements.push(node) - 1];
+  };
+}

@@ -1,0 +1,180 @@
+"""Runs plans in Chromium against a real server: `python -m tests.product.chromium PLAN...`."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+import tempfile
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from playwright.async_api import Browser, BrowserContext, CDPSession, Error, Page, async_playwright
+
+from tests.browser.browsers import TIMEOUT
+from tests.browser.site import build_all, serve
+from tests.product.plans import Plan
+from tests.product.story import Story
+from tests.product.world import Connectivity, Element
+from tools.harness.browsers import launch_options
+from tools.harness.introducer import IntroducerProcess
+
+_LOOK = """() => (document.documentElement?.dataset.raft ?? "loading") !== "loading"
+    && JSON.stringify(describe(document.body))"""
+_DOWNLOAD = """number => {
+    const create = URL.createObjectURL;
+    let text = null;
+    URL.createObjectURL = (blob) => { text = blob.text(); return create(blob); };
+    elements[number].click();
+    return text;
+}"""
+
+
+def _element(tag: str, attributes: dict[str, Any], children: list[Any], number: int) -> Element:
+    inner = [one if isinstance(one, str) else _element(*one) for one in children]
+    return Element(tag, attributes, inner, number)
+
+
+class ChromiumDevice:
+    """A `Device` that is a browser context."""
+
+    def __init__(self, world: ChromiumWorld) -> None:
+        self._world = world
+        self._context: BrowserContext | None = None
+        self._pages: list[Page] = []
+        self._paused: list[CDPSession] = []
+        self._faults: dict[str, object] = {}
+
+    @property
+    def fragment(self) -> str | None:
+        return "#" + self._pages[-1].url.partition("#")[2] if self._pages else None
+
+    async def look(self) -> Element:
+        """Wait until Python runs. Plans do not cover what a page does before that."""
+        shown = await self._pages[-1].wait_for_function(_LOOK, polling=100, timeout=TIMEOUT)
+        return _element(*json.loads(await shown.json_value()))
+
+    async def open(self, address: str) -> None:
+        if self._context is None:
+            self._context = await self._world.browser.new_context()
+            await self._context.add_init_script(path=Path(__file__).with_suffix(".js"))
+        self._pages.append(page := await self._context.new_page())
+        page.on("pageerror", lambda error: self._world.errors.append(str(error)))
+        await self._inject()
+        await page.goto(self._world.url + address, wait_until="commit")
+
+    async def close(self, *, crash: bool = False) -> None:
+        while self._pages:
+            page = self._pages.pop()
+            if crash and not self._paused:
+                with suppress(Error):
+                    await page.goto("chrome://crash")
+            await page.close()
+        self._paused = []
+
+    async def reload(self) -> None:
+        await self._pages[-1].reload(wait_until="commit")
+
+    async def click(self, element: Element, *, double: bool = False) -> None:
+        action = 'dispatchEvent(new MouseEvent("dblclick"))' if double else "click()"
+        await self._pages[-1].evaluate(f"elements[{element.reference}].{action}")
+
+    async def enter(self, field: Element, text: str) -> None:
+        page = self._pages[-1]
+        await page.evaluate("n => { elements[n].focus(); elements[n].select() }", field.reference)
+        await page.keyboard.insert_text(text)
+        await page.keyboard.press("Enter")
+
+    async def download(self, button: Element) -> str | None:
+        text: str | None = await self._pages[-1].evaluate(_DOWNLOAD, button.reference)
+        return text
+
+    async def upload(self, text: str) -> None:
+        file: Any = {"name": "list.json", "mimeType": "application/json", "buffer": text.encode()}
+        await self._pages[-1].set_input_files("input[type=file]", file)
+
+    async def set_frozen(self, *, frozen: bool) -> None:
+        while self._paused:
+            await self._paused.pop().detach()
+        await self._inject()
+        for page in self._pages if frozen else ():
+            self._paused.append(session := await page.context.new_cdp_session(page))
+            await session.send("Debugger.enable")
+            await session.send("Debugger.pause")
+
+    async def _inject(self, **faults: object) -> None:
+        self._faults |= faults
+        script = f"Object.assign(window.faults ??= {{}}, {json.dumps(self._faults)})"
+        for page in self._pages[len(self._paused) :]:
+            await page.add_init_script(script)
+            with suppress(Error):  # It is reloading.
+                await page.evaluate(script)
+
+    async def set_connectivity(self, connectivity: Connectivity) -> None:
+        await self._inject(connectivity=connectivity)
+
+    async def set_storage_full(self, *, full: bool) -> None:
+        await self._inject(full=full)
+
+    async def set_clock_error(self, seconds: float) -> None:
+        await self._inject(clockError=seconds)
+
+    async def wipe(self) -> None:
+        if self._context is not None:
+            await self._context.close()
+        self._context, self._faults["full"] = None, False
+
+
+class ChromiumWorld:
+    """A `World`, which is also its own `Server`."""
+
+    def __init__(self, browser: Browser, url: str, keeper: Path) -> None:
+        self.browser, self.url, self.server = browser, url, self
+        self.process = IntroducerProcess()
+        self.errors: list[str] = []
+        self._keeper = keeper
+        self._is_running = False
+
+    def new_device(self) -> ChromiumDevice:
+        return ChromiumDevice(self)
+
+    async def wait(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def start(self, *, full: bool = False) -> None:
+        if not self._is_running:
+            self._is_running = True
+            self.process.start("--keep", str(self._keeper), *["--keep-total-bytes", "1"] * full)
+
+    async def stop(self) -> None:
+        self._is_running = False
+        self.process.kill()
+
+
+async def run(plan: Plan, folder: Path) -> None:
+    """Run a plan on the site in `folder`, and print what happened."""
+    with serve(folder) as site, tempfile.TemporaryDirectory() as data:
+        async with async_playwright() as playwright:
+            browser = await playwright.chromium.launch(**launch_options("chromium"))
+            keeper = Path(data, "keeper")
+            world = ChromiumWorld(browser, site.url(app=plan.app), keeper)
+            story = Story(plan, world, keeper)
+            try:
+                await world.start()
+                site.settings(
+                    introducer=world.process.page_url,
+                    keepers=[world.process.page_keeper_url],
+                    durability=plan.durability,
+                )
+                await story.run()
+            finally:
+                print(plan, *story.log, sep="\n")
+                await world.stop()
+                await browser.close()
+
+
+if __name__ == "__main__":
+    built = build_all()
+    for argument in sys.argv[1:]:
+        asyncio.run(run(Plan.parse(argument), built))
