@@ -64,7 +64,7 @@ def test_the_cluster_continues_without_a_member_whose_storage_is_full(
 
 
 @pytest.mark.parametrize(
-    "app, field", [("todo", ".new-todo"), ("booking", ".add input"), ("chat", "form input")]
+    "app, field", [("todo", ".new-todo"), ("booking", "form input"), ("chat", "form input")]
 )
 def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
     windows: list[Window], app: str, field: str
