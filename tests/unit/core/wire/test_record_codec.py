@@ -14,6 +14,7 @@ from tests.unit.core.support import sealed
 from wraft.core.errors import JournalDamaged, UnsupportedVersion
 from wraft.core.wire.records import (
     CheckpointRecord,
+    DigestRecord,
     Identity,
     Record,
     Step,
@@ -42,6 +43,7 @@ def test_the_documentation_has_all_records_and_their_fields() -> None:
         (tag_of(Identity), "Identity"): identity,
         (tag_of(Step), "Step"): fields_of(Step),
         (tag_of(CheckpointRecord), "CheckpointRecord"): fields_of(CheckpointRecord),
+        (tag_of(DigestRecord), "DigestRecord"): fields_of(DigestRecord),
     }
 
 
