@@ -5,6 +5,7 @@ import threading
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
+from secrets import token_hex
 from typing import TypeAlias
 
 import pytest
@@ -13,7 +14,7 @@ from anyio.to_thread import run_sync
 from tests.headless.processes import open_files
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.core import OutcomeUnknown, RaftError, Stopped
+from wraft.core import NoLeader, OutcomeUnknown, RaftError, Stopped
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.node import Member
 from wraft.transport.common.cluster_key import Durability, new_key
@@ -45,21 +46,23 @@ async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
     assert "wraft-storage-sqlite" not in [thread.name for thread in threading.enumerate()]
 
 
-async def write_until_it_fails(member: One, seconds: float) -> type[RaftError]:
+async def write_until_it_fails(member: One, seconds: float) -> tuple[str, type[RaftError]]:
     while True:
+        key = token_hex(8)
         try:
-            await member.node.propose(Put("k", "task"), timeout=seconds)
+            await member.node.propose(Put(key, "task"), timeout=seconds)
         except RaftError as error:
-            return type(error)
+            return key, type(error)
 
 
-def write_in_a_thread(member: One, seconds: float) -> type[RaftError]:
+def write_in_a_thread(member: One, seconds: float) -> tuple[str, type[RaftError]]:
     blocking = member.node.blocking()
     while True:
+        key = token_hex(8)
         try:
-            blocking.propose(Put("k", "thread"), timeout=seconds)
+            blocking.propose(Put(key, "thread"), timeout=seconds)
         except RaftError as error:
-            return type(error)
+            return key, type(error)
 
 
 async def close_storage(member: One) -> None:
@@ -78,7 +81,7 @@ async def stop_node(member: One) -> None:
     "close_first, errors",
     [
         (close_storage, {OutcomeUnknown, Stopped}),
-        (stop_transport, {OutcomeUnknown}),
+        (stop_transport, {OutcomeUnknown, NoLeader}),
         (stop_node, {OutcomeUnknown, Stopped}),
     ],
 )
@@ -95,7 +98,10 @@ async def test_all_calls_end_and_the_other_members_continue(
     ]
     await other.node.propose(Put("k", "meanwhile"), timeout=60)
     await close_first(closed)
-    raised = {*await asyncio.gather(*calls)}
+    failed = dict(await asyncio.gather(*calls))
+    raised = {*failed.values()}
     assert raised <= errors
-    assert raised != {Stopped}, "that is only for who was between two calls"
+    assert OutcomeUnknown in raised, "the others are only for commands that were never sent"
     await other.node.propose(Put("k", "after"), timeout=60)
+    applied = await other.node.read(lambda state: set(state.items), timeout=60)
+    assert {failed[key] for key in applied & failed.keys()} <= {OutcomeUnknown}
