@@ -55,6 +55,8 @@ class _Fact:
     """The number of the link under which it was typed."""
     holders: set[str] = field(default_factory=set)
     """The people whose devices have it, either pending or saved."""
+    witnesses: set[str] = field(default_factory=set)
+    """The people whose own copies have shown it as saved."""
     was_saved: bool = False
     is_at_risk: bool = False
     """A disaster came after it was saved, so only the holders may still have it."""
@@ -96,7 +98,7 @@ class Oracle:
     def on_copy_destroyed(self, person: str, *, only_pending: bool = False) -> None:
         self.deletions.clear()  # They may have been pending.
         for fact in self._facts.values():
-            if not (only_pending and fact.was_saved):
+            if not (only_pending and person in fact.witnesses):
                 fact.holders.discard(person)
 
     def on_version_deleted(self, person: str) -> None:
@@ -121,6 +123,7 @@ class Oracle:
             fact.was_saved = True
             if not is_borrowed:
                 fact.holders.add(person)
+                fact.witnesses.add(person)
         self._read_notices(person, page)
 
     def _check_intended(self, text: str) -> None:

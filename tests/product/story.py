@@ -141,6 +141,8 @@ class Story:
             if (seen := _summary(await person.look())) != self._seen.get(name, ""):
                 self._seen[name] = seen
                 self.note(f"    {name} at {person.key[:4]}: {seen}")
+                if "You can close this page" in seen:
+                    await self._check_has_copy(person.key)
         if self.world.errors:
             raise BrokenPromise("no uncaught exception", self.world.errors[0])
 
@@ -229,12 +231,19 @@ class Story:
         if kind_of(copy) is not kind_of(source):
             raise BrokenPromise("private", f"a copy of a {kind_of(source)} list has another kind")
 
-    async def _check_nothing_uploaded(self) -> None:
+    async def _is_stored(self, key: str) -> bool:
+        room = room_of((await view_key_of(key, NativePlatform())).public_key)
         with self._database(self._keeper) as database:
-            stored = {room.hex() for (room,) in database.execute("SELECT room FROM keeper_copies")}
+            return (bytes.fromhex(room),) in database.execute("SELECT room FROM keeper_copies")
+
+    async def _check_has_copy(self, key: str) -> None:
+        """The part of `check_on_server` that disturbs nobody, and so can follow every claim."""
+        if not (self.is_forked or await self._is_stored(key)):
+            raise BrokenPromise("the page tells the truth", "the keeper has no copy")
+
+    async def _check_nothing_uploaded(self) -> None:
         for key in self.keys:
-            room = room_of((await view_key_of(key, NativePlatform())).public_key)
-            if kind_of(key) is Kind.DEVICES and room in stored:
+            if kind_of(key) is Kind.DEVICES and await self._is_stored(key):
                 raise BrokenPromise("private", "the keeper stores a devices-only list")
 
     async def _check_destroyed(self) -> None:

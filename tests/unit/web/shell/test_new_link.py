@@ -13,7 +13,7 @@ from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin, Stopped, StorageInUse
 from wraft.core.types import CLOSED
-from wraft.transport.common.cluster_key import Durability, durability_of, new_key
+from wraft.transport.common.cluster_key import Durability, Kind, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web.administration import lost_majority, new_link
 from wraft.web.administration.new_link import NewLink
@@ -286,3 +286,17 @@ async def test_someone_whose_partner_leaves_is_told_to_wait_and_not_to_ask_for_a
     assert ben.page.text("paused") == "This document is paused until the others open it again."
     await devices.reload(ann)
     await ben.until(lambda: not ben.page.is_shown("paused"))
+
+
+async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_away(
+    devices: Devices,
+) -> None:
+    ann, ben = await meet(devices, 2)
+    await devices.close(ben)
+    await asyncio.sleep(ann.display.node.config.learner_timeout)
+    await ann.until(lambda: not ann.app.member.status.learners)
+    await devices.reload(ann)
+    await ann.shows("role", "leader")
+    ann.display.new_link.change_kind(Kind.KEPT)
+    ann.page.draw("bar")
+    assert ann.page.is_shown("make-link")

@@ -9,7 +9,7 @@ from unittest.mock import patch
 import anyio
 import pytest
 
-from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
 from wraft.core import StorageFull
 from wraft.core.consensus import snapshots
 from wraft.core.memory import MemoryNetwork
@@ -123,6 +123,26 @@ async def test_a_version_that_does_not_fit_is_cleared_only_after_a_yes(devices: 
     assert victim.runner._after_stop is None
     victim.page.click("confirm")
     assert await devices.tasks[victim]
+
+
+async def test_a_version_with_nothing_missing_stays_until_it_fits_among_the_earlier_ones(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse_daily_versions(_kind: str, key: str) -> None:
+        if key.startswith("raft-web-daily/"):
+            raise OSError("no space")
+
+    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(lambda *_: []))
+    device = await with_total(devices, 7)
+    device.area.before_change = refuse_daily_versions
+    await switch(devices, device, 1)
+    await devices.restarts(device)
+    await device.shows("saving", "Saved on 2 devices.")
+    device.display.poll()
+    assert offered(device) == 7
+    device.area.before_change = None
+    await device.app.member.propose(Add(1))
+    await device.until(lambda: not device.page.is_shown("old-version"))
 
 
 async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(

@@ -72,6 +72,7 @@ class _Notes(Struct):
     offers: bool = False  # The user has removed a device.
     next_key: str = ""  # of the link that this device has begun to make
     is_new: bool = False  # The user has yet to read that this is the new link.
+    was_shared: bool = False  # Another device has joined. The configuration forgets absent ones.
     invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
     is_adopted: bool = False  # A newer link has compared its data with this one's, as it is now.
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
@@ -82,12 +83,6 @@ def offer_new_link(store: ClusterStore) -> None:
     notes = store.load(LINK_NOTES, _Notes)
     notes.offers = True
     store.save(LINK_NOTES, notes)
-
-
-def is_shared(status: Status) -> bool:
-    """Whether another device has ever joined this cluster."""
-    known = {*status.voters, *status.outgoing, *status.learners, *status.tombstones}
-    return not all(map(is_keeper, known - {status.node_id}))
 
 
 class NewLink:
@@ -163,7 +158,7 @@ class NewLink:
 
     def _is_private_change(self, kind: Kind) -> bool:
         """Whether a link of this kind changes the kind, and affects nobody else."""
-        return kind is not self._store.kind and not is_shared(self._node.status())
+        return kind is not self._store.kind and not self._notes.was_shared
 
     # --- what the user sees -----------------------------------------------------------------------
 
@@ -343,7 +338,10 @@ class NewLink:
     # --- steps 2 and 3 ----------------------------------------------------------------------------
 
     def on_status(self, status: Status) -> None:
-        """Handle a change of the metadata. Also call this once at startup."""
+        """Handle a change of the members or the metadata. Also call this once at startup."""
+        known = {*status.voters, *status.outgoing, *status.learners, *status.tombstones}
+        if not (self._notes.was_shared or all(map(is_keeper, known - {status.node_id}))):
+            self._note(was_shared=True)
         metadata = self._node.admin.metadata
         if status.closed and self._initiator is None and not self._moved_to:
             self._initiator = metadata[CLOSED].decode("latin-1")

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from wraft.core import Diverged, Removed
+from wraft.core import Diverged, Removed, StorageFull
 from wraft.core.errors import MissingRelease
 from wraft.web import html as h
 from wraft.web.administration.panel import status_rows
@@ -193,7 +193,7 @@ class MemberDisplay:
         self._saved_title = title
         try:
             self.store.save_bookmark(time.time(), title)
-        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+        except StorageFull:
             if self.store.find_bookmark() is None:  # Otherwise only its title or time is old.
                 self.document.messages.show(
                     f"This browser cannot remember this {self.document.settings.noun}. Keep the "

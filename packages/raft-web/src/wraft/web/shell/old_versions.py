@@ -214,9 +214,9 @@ class OldVersions:
     def _retire(self, file: str) -> None:
         for version in self._stored():
             if version.text == file:
-                self._store.area.removeItem(version.item)
-                with suppress(Exception):  # JsException exists only inside Pyodide.
+                with suppress(Exception):  # Without space for the copy, the version stays.
                     self.daily.add(file, time.time())
+                    self._store.area.removeItem(version.item)
         self.draw()
 
     async def adopt(self, old: ClusterStore) -> bool:

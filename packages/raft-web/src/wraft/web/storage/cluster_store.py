@@ -20,7 +20,7 @@ from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
-from wraft.core import JournalDamaged, Node, StorageError, prepare_bootstrap
+from wraft.core import JournalDamaged, Node, StorageError, StorageFull, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.timeline import Contents
 from wraft.storage import indexeddb, localstorage
@@ -144,12 +144,13 @@ class ClusterStore:
         return _bookmarks(self.area, self.app).get(self.name)
 
     def save_bookmark(self, used: float, title: str = "") -> None:
-        """Store the bookmark, unless the link was replaced. Raises the browser's refusal."""
+        """Store the bookmark, unless the link was replaced. Raises `StorageFull`."""
         if not self.moved_to:
             self._write_bookmark(Bookmark(self.key, used, title))
 
     def _write_bookmark(self, bookmark: Bookmark) -> None:
-        self.area.setItem(self.item_key(_BOOKMARK), msgspec.json.encode(bookmark).decode())
+        if not self.save(_BOOKMARK, bookmark):
+            raise StorageFull("this browser has no space for a bookmark")
 
     def load(self, item: str, kind: Callable[[], T]) -> T:
         """Return an item that `save` has stored, or `kind()` if there is none."""
@@ -195,7 +196,7 @@ class ClusterStore:
         return [one for one in others if one.newest_key() == self.key]
 
     def move_to(self, new: ClusterStore, now: float, *, hide: bool = False) -> None:
-        """Let `new` take this cluster's place. Raises the browser's refusal.
+        """Let `new` take this cluster's place. Raises `StorageFull`.
 
         This deletes nothing, because the browser may not have written the new bookmark to disk yet.
 
