@@ -31,7 +31,7 @@ def test_a_chat_has_one_order_for_all(context: BrowserContext, introduced: Site)
     lists = [window.page.locator("ol li") for window in windows]
     for each in lists:
         expect(each).to_have_count(10)
-    assert lists[0].all_inner_texts() == lists[1].all_inner_texts()
+    assert lists[0].all_text_contents() == lists[1].all_text_contents()
     assert [violations(windows[0].page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     assert [window.errors for window in windows] == [[], []]
 

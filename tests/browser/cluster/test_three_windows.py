@@ -119,6 +119,7 @@ def test_reloads_during_writes_neither_lose_nor_repeat_items(cluster: Cluster) -
     other.add("end")
     for window in cluster.windows:
         expect(window.items.last).to_have_text("end")
-    (titles,) = {tuple(window.titles) for window in cluster.windows}
+    titles, *others = (window.titles for window in cluster.windows)
+    assert others == [titles, titles]
     assert acknowledged <= set(titles)
     assert len(set(titles)) == len(titles)

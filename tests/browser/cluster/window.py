@@ -195,7 +195,8 @@ class Window:
 
     @property
     def titles(self) -> list[str]:
-        return self.items.all_inner_texts()
+        # Not `innerText`, which is empty until the browser has painted the row's group.
+        return self.items.all_text_contents()
 
     @property
     def pending(self) -> Locator:
@@ -205,7 +206,8 @@ class Window:
     @property
     def acknowledged(self) -> list[str]:
         """The titles of items whose write is acknowledged."""
-        return self.page.locator(".todo-list li:not(.pending):not(.failed) label").all_inner_texts()
+        labels = self.page.locator(".todo-list li:not(.pending):not(.failed) label")
+        return labels.all_text_contents()
 
     def type(self, title: str) -> None:
         """Type a new item and press Enter."""
