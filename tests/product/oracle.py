@@ -14,6 +14,8 @@ from typing import NamedTuple
 
 from tests.product.world import Element
 
+_BOT = "bot"
+
 
 class BrokenPromise(Exception):
     """The arguments are the promise and the evidence."""
@@ -80,6 +82,13 @@ class Oracle:
         if replaces:
             self._predecessors[fact] = replaces
             self.on_removed(replaces)
+
+    def on_proposed(self, fact: str, link: int) -> None:
+        """A bot stores nothing, so its change counts only once it is acknowledged or shown."""
+        self._facts[fact] = _Fact(_BOT, link)
+
+    def on_acknowledged(self, fact: str) -> None:
+        self._facts[fact].was_saved = True
 
     def on_removed(self, fact: str) -> None:
         if fact in self._facts:
@@ -167,6 +176,8 @@ class Oracle:
             raise BrokenPromise("nothing typed vanishes", f"{text} was never deleted")
         for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):
             fact = self._facts[text]
+            if fact.author == _BOT and not fact.was_saved:
+                continue
             if not fact.holders and (fact.is_at_risk or not fact.was_saved):
                 self.limits["every copy was destroyed"] += 1
             elif fact.was_saved:

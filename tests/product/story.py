@@ -12,9 +12,11 @@ from itertools import count
 from pathlib import Path
 from typing import Any, get_args
 
+from tests.product.bot import Bot
 from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
+from tests.product.versions import BROKEN, CORRECTED, FIRST, check_timers, versions_of
 from tests.product.world import Connectivity, Device, Element, World
 from wraft.keeper import cli
 from wraft.keeper.sqlite import FILE_NAME
@@ -56,6 +58,8 @@ class Story:
         self._time = self._last_fault = 0.0
         self._is_server_healthy = True
         self._seen: dict[str, str] = {}
+        self._deployed = self._released = FIRST
+        self._bot: Bot | None = None
 
     async def run(self) -> None:
         """:raises BrokenPromise: the product has a bug"""
@@ -69,6 +73,8 @@ class Story:
             await self._perform(*_STEP.findall(step)[0])
         self.note("The faults end.")
         await self._operate("start")
+        self._ship("correct")
+        await self._drive_bot("stop")
         for person in self._people.values():
             await person.connect("online")
             await person.do_free(0)
@@ -83,6 +89,8 @@ class Story:
         self._note_disasters()
         self.oracle.check_outcome(final)
         await self._check_viewers(final)
+        if self._released != FIRST:
+            await creator.do_export(0)
         await self._check_nothing_uploaded()
 
     async def _perform(self, who: str, action: Any, number: str, hurry: str) -> None:
@@ -90,6 +98,10 @@ class Story:
             await self.wait(_LONG_PAUSE)
         elif who == "server":
             await self._operate(action)
+        elif who == "author":
+            self._ship(action)
+        elif who == "bot":
+            await self._drive_bot(action)
         elif action in get_args(Connectivity):
             await self._people[who].connect(action)
         else:
@@ -97,6 +109,34 @@ class Story:
                 await getattr(self._people[who], f"do_{action}")(int(number or 0))
                 self.reached.add(f"step {action}")
         await self.wait(0.01 * 3 ** int(number or 0) if hurry else _PAUSE)
+
+    def _ship(self, action: str) -> None:
+        """Deploy the next release, the previous site, or the newest release that works."""
+        if action == "release" or (action == "correct" and self._released == BROKEN):
+            self._released = min(self._released + 1, CORRECTED)
+        number = max(self._deployed - 1, FIRST) if action == "older" else self._released
+        if number != self._deployed:
+            self._deployed = number
+            self.world.deploy(versions_of(self._plan.app)[number])
+            self.on_fault()
+
+    async def _drive_bot(self, action: str) -> None:
+        if action in {"add", "meddle"}:
+            if self._bot is not None:
+                if text := self.new_text() if action == "add" else "":
+                    self.oracle.on_proposed(text, self.number_of(self._bot.key))
+                self._bot.orders.put_nowait(text)
+            return
+        await self.world.stop_bot(kill=action == "kill")
+        self._bot = None
+        self.on_fault()
+        newer = min(self._deployed + 1, CORRECTED)
+        number = {"start": self._deployed, "older": FIRST, "newer": newer}.get(action)
+        if number is not None:
+            self._released = max(self._released, number)
+            version = versions_of(self._plan.app)[number]
+            self._bot = Bot(version, self.keys[-1], self.oracle.on_acknowledged)
+            self.world.start_bot(self._bot)
 
     async def _operate(self, action: str) -> None:
         server, folder, backup = self.world.server, self._keeper, self._keeper.with_name("backup")
@@ -191,6 +231,8 @@ class Story:
             return
         for person in self._people.values():
             await person.do_crash(0)
+        await self._drive_bot("kill")
+        self._ship("correct")
         expected = self.oracle.still_wanted(facts)
 
         def has_list(page: Element) -> bool:
@@ -214,6 +256,8 @@ class Story:
         self.reached.add("claim: any one can be closed")
 
     async def check_file(self, text: str, source: Element, key: str) -> None:
+        check_timers(text)
+        self._ship("correct")
         device, promise = self.world.new_device(), "a copy is complete"
         await device.open("#overview")
         await self._expect(device, lambda page: bool(page.find("open-file")), promise)
@@ -225,6 +269,9 @@ class Story:
             promise,
         )
         self.check_kind((device.fragment or "").strip("#/"), key)
+        await device.click((await device.look()).all("panel-toggle")[0])
+        await self._expect(device, lambda page: bool(page.find("save-file")), promise)
+        check_timers(await device.download((await device.look()).all("save-file")[0]) or "")
         await device.close()
 
     def check_kind(self, copy: str, source: str) -> None:

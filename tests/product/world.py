@@ -5,7 +5,11 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal, Protocol
+
+if TYPE_CHECKING:
+    from tests.product.bot import Bot
+    from tests.product.versions import Version
 
 Connectivity = Literal["online", "offline", "slow", "dead", "deaf"]
 """A dead network drops everything without telling the browser. A deaf one can only send."""
@@ -110,3 +114,8 @@ class World(Protocol):
 
     def new_device(self) -> Device: ...
     async def wait(self, seconds: float) -> None: ...
+    def deploy(self, version: Version) -> None: ...
+    def start_bot(self, bot: Bot) -> None: ...
+
+    async def stop_bot(self, *, kill: bool = False) -> None:
+        """Stop the bot, if one is running."""

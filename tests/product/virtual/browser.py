@@ -14,6 +14,7 @@ from typing import Any, cast
 
 import pytest
 
+from tests.product.versions import Version
 from tests.product.virtual import network
 from tests.product.virtual.processes import CURRENT, Machine, Process
 from tests.product.world import Connectivity, Element
@@ -96,7 +97,18 @@ class _Location:
         self._page.call_soon(self._page.device.replace_page, self._page)
 
 
-class _Page(Process):
+class AppProcess(Process):
+    """A page or a bot."""
+
+    def __init__(self, machine: Machine, version: Version) -> None:
+        super().__init__(machine)
+        self.version = version
+
+    def activate(self) -> None:
+        self.version.activate()
+
+
+class _Page(AppProcess):
     """One load of the app, which is also its `window`."""
 
     RTCPeerConnection = True
@@ -109,7 +121,9 @@ class _Page(Process):
     setTimeout = _ignore
 
     def __init__(self, device: VirtualDevice, address: str, before: _Page | None = None) -> None:
-        super().__init__(device)
+        super().__init__(device, device.cached or device.deployed())
+        device.cached = self.version
+        self._is_reload = before is not None
         self.device = self.navigator = device
         self.window = self
         self.name: str = before.name if before else ""
@@ -135,9 +149,18 @@ class _Page(Process):
         screens = Js(
             showScreen=partial(setattr, self, "screen"),
             showError=self._show_error,
-            requestUpdate=lambda: "checking",
+            requestUpdate=self._request_update,
         )
+        if self.device.update_cache() and self._is_reload:
+            self._request_update()
         sys.modules["wraft.web.shell.shell"].start(json.dumps(self.device.settings), None, screens)
+
+    def _request_update(self) -> str:
+        is_current = self.device.update_cache()
+        if self.device.cached is self.version:
+            return "stale" if is_current else "failed"
+        self.location.reload()
+        return "checking"
 
     def _show_error(self, message: str, *_: str) -> None:
         self.screen = "error"
@@ -173,9 +196,11 @@ class VirtualDevice(Machine):
 
     userAgent = ""
 
-    def __init__(self, settings: dict[str, Any]) -> None:
+    def __init__(self, settings: dict[str, Any], deployed: Callable[[], Version]) -> None:
         super().__init__()
-        self.settings = settings
+        self.settings, self.deployed = settings, deployed
+        self.cached: Version | None = None
+        """What the service worker serves."""
         self.pages: list[_Page] = []
         self.area, self.databases = FakeArea(), FakeIndexedDb()
         self._shown = Element("html")
@@ -184,6 +209,12 @@ class VirtualDevice(Machine):
     @property
     def onLine(self) -> bool:
         return self.connectivity != "offline"
+
+    def update_cache(self) -> bool:
+        """Return whether the host could be reached."""
+        if is_reachable := self.connectivity in {"online", "slow"}:
+            self.cached = self.deployed()
+        return is_reachable
 
     async def lock(self, *names: str, steal: bool = False) -> MemberLock:
         await asyncio.sleep(0)
@@ -293,6 +324,7 @@ class VirtualDevice(Machine):
         self.clock_error = seconds
 
     async def wipe(self) -> None:
+        self.cached = None
         self.area, self.databases = FakeArea(), FakeIndexedDb()
 
 

@@ -47,10 +47,14 @@ class Process:
         context.run(CURRENT.set, self)
         return context
 
+    def activate(self) -> None:
+        """Called before any of its code runs."""
+
     def call_soon(self, callback: Callable[..., object], *arguments: object) -> None:
         asyncio.get_running_loop().call_soon(callback, *arguments, context=self.context)
 
     def call(self, callback: Callable[..., Any], *arguments: object) -> Any:
+        self.activate()
         return self.context.copy().run(callback, *arguments)
 
     def thaw(self) -> None:
@@ -107,6 +111,7 @@ class Loop(asyncio.BaseEventLoop):
             if process.is_frozen:
                 process.postponed.append((copy_context(), run, ()))
             elif not (process.is_dead or handle.cancelled()):
+                process.activate()
                 callback(*arguments)
 
         handle: asyncio.Handle = schedule(*when, run, context=context)

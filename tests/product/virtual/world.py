@@ -4,23 +4,29 @@ import asyncio
 import importlib
 import logging
 import tomllib
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from tests.product.bot import Bot
 from tests.product.plans import APPS, Plan
+from tests.product.versions import FIRST, Version, versions_of
 from tests.product.virtual import browser
-from tests.product.virtual.network import VirtualServer
+from tests.product.virtual.network import VirtualKeeperTransport, VirtualServer, VirtualTransport
 from tests.product.virtual.processes import CURRENT, RANDOM
 from tools.harness.repository import ROOT
 from wraft.core import RaftError
+from wraft.transport.common import CombinedTransport
 
 browser.install()
 _SETTINGS: dict[str, dict[str, Any]] = {
     app: tomllib.loads((ROOT / "apps" / app / "pyproject.toml").read_text())["tool"]["wraft"]
     for app in APPS
 }
-for _module in "segno", *(f"{app}.page" for app in APPS):  # once, instead of in each plan
-    importlib.import_module(_module)
+importlib.import_module("segno")  # Import all this once, instead of in each plan.
+for _app in APPS:
+    for _version in versions_of(_app):
+        _version.make_state()
 
 
 class _Console(logging.Handler):
@@ -39,11 +45,34 @@ class VirtualWorld:
         self.server = VirtualServer(keeper)
         site = {"keepers": ["/keeper/v1"], "durability": plan.durability}
         self._settings = _SETTINGS[plan.app] | site
+        self._deployed = versions_of(plan.app)[FIRST]
+        self._bots: list[tuple[browser.AppProcess, asyncio.Task[None]]] = []
 
     def new_device(self) -> browser.VirtualDevice:
-        device = browser.VirtualDevice(self._settings)
+        device = browser.VirtualDevice(self._settings, lambda: self._deployed)
         device.errors = self.errors
         return device
 
     async def wait(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    def deploy(self, version: Version) -> None:
+        self._deployed = version
+
+    def start_bot(self, bot: Bot) -> None:
+        transport = CombinedTransport(
+            VirtualTransport("wss://example.org/v1", bot.key),
+            VirtualKeeperTransport(bot.key, "wss://example.org/keeper/v1"),
+        )
+        process = browser.AppProcess(CURRENT.get().machine, bot.version)
+        task = process.call(asyncio.create_task, bot.run(transport=transport))
+        self._bots.append((process, task))
+
+    async def stop_bot(self, *, kill: bool = False) -> None:
+        while self._bots:
+            process, task = self._bots.pop()
+            if task.done() or not kill:
+                task.cancel()
+                with suppress(asyncio.CancelledError):
+                    await task
+            process.kill()
