@@ -7,6 +7,7 @@ import json
 import sys
 import tempfile
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -14,11 +15,14 @@ from playwright.async_api import Browser, BrowserContext, CDPSession, Error, Pag
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.site import build_all, serve
+from tests.product.bot import Bot
 from tests.product.plans import Plan
 from tests.product.story import Story
+from tests.product.versions import FIRST, Version, versions_of
 from tests.product.world import Connectivity, Element
 from tools.harness.browsers import launch_options
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.site import build_site
 
 _LOOK = """() => (document.documentElement?.dataset.raft ?? "loading") !== "loading"
     && JSON.stringify(describe(document.body))"""
@@ -127,13 +131,14 @@ class ChromiumDevice:
 
 
 class ChromiumWorld:
-    """A `World`, which is also its own `Server`."""
+    """A `World`, which is also its own `Server`. `host` is a symbolic link to the deployed site."""
 
-    def __init__(self, browser: Browser, url: str, keeper: Path) -> None:
+    def __init__(self, browser: Browser, url: str, keeper: Path, host: Path) -> None:
         self.browser, self.url, self.server = browser, url, self
         self.process = IntroducerProcess()
         self.errors: list[str] = []
-        self._keeper = keeper
+        self._keeper, self._host = keeper, host
+        self._bots: list[asyncio.Task[None]] = []
         self._is_running = False
 
     def new_device(self) -> ChromiumDevice:
@@ -141,6 +146,22 @@ class ChromiumWorld:
 
     async def wait(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    def deploy(self, version: Version) -> None:
+        (link := self._host.with_name("next")).symlink_to(_site_of(version))
+        link.replace(self._host)
+
+    def start_bot(self, bot: Bot) -> None:
+        url = self.process.url
+        running = bot.run(introducer=url, keeper=url.replace("/v1", "/keeper/v1"))
+        self._bots.append(asyncio.create_task(running))
+
+    async def stop_bot(self, *, kill: bool = False) -> None:
+        """It runs in this process, so it always stops cleanly."""
+        while self._bots:
+            self._bots[-1].cancel()
+            with suppress(asyncio.CancelledError):
+                await self._bots.pop()
 
     async def start(self, *, full: bool = False) -> None:
         if not self._is_running:
@@ -152,13 +173,21 @@ class ChromiumWorld:
         self.process.kill()
 
 
-async def run(plan: Plan, folder: Path) -> None:
-    """Run a plan on the site in `folder`, and print what happened."""
-    with serve(folder) as site, tempfile.TemporaryDirectory() as data:
+@cache
+def _site_of(version: Version) -> Path:
+    if version is versions_of(version.app)[FIRST]:
+        return build_all()
+    return build_site(version.folder.with_name(f"site{version.folder.name}"), str(version.folder))
+
+
+async def run(plan: Plan, data: Path) -> None:
+    """Run a plan with its files in `data`, and print what happened."""
+    (host := data / "host").symlink_to(_site_of(versions_of(plan.app)[FIRST]))
+    with serve(host) as site:
         async with async_playwright() as playwright:
             browser = await playwright.chromium.launch(**launch_options("chromium"))
-            keeper = Path(data, "keeper")
-            world = ChromiumWorld(browser, site.url(app=plan.app), keeper)
+            keeper = data / "keeper"
+            world = ChromiumWorld(browser, site.url(app=plan.app), keeper, host)
             story = Story(plan, world, keeper)
             try:
                 await world.start()
@@ -175,6 +204,6 @@ async def run(plan: Plan, folder: Path) -> None:
 
 
 if __name__ == "__main__":
-    built = build_all()
     for argument in sys.argv[1:]:
-        asyncio.run(run(Plan.parse(argument), built))
+        with tempfile.TemporaryDirectory() as folder:
+            asyncio.run(run(Plan.parse(argument), Path(folder)))

@@ -344,7 +344,7 @@ def mismatch_notice(status: Status) -> str:
     return (
         f"The same changes have given different data on different devices. {now} For the app's "
         f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "
-        "is not deterministic, or other code changes the State."
+        "is not deterministic, or other code changes the State. Reload the page to dismiss this."
     )
 
 
