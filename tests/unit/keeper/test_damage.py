@@ -3,16 +3,16 @@
 import re
 import shutil
 import sqlite3
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
 import pytest
 
-from tests.unit.keeper.running import keeper, member
+from tests.unit.keeper.running import keeper, last_refusal, member
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.core.memory import MemoryStorage
-from wraft.introducer.websocket_server import KeeperError
 from wraft.keeper import cli
 from wraft.keeper.group_commit import open_database
 from wraft.keeper.sqlite import FILE_NAME
@@ -25,30 +25,57 @@ def execute(location: Path | str, statement: str) -> list[tuple[object, ...]]:
         return database.execute(statement)
 
 
-@pytest.mark.parametrize("fault", ["changed", "missing"])
+@pytest.mark.parametrize(
+    "suffix, damage, report",
+    [
+        ("-wal", lambda data: data.replace(b"milk", b"mill", 1), "log has changed"),
+        ("-wal", None, "log is missing"),
+        ("-wal", lambda data: data[: len(data) // 2], "log is cut off"),
+        ("-wal", lambda data: data[:-50_000] + bytes(50_000), "log is cut off"),
+        ("-wal", lambda _: b"", "log is cut off"),
+        ("", lambda _: b"", "missing or empty"),
+        ("", None, "missing or empty"),
+    ],
+)
 async def test_a_keeper_does_not_silently_lose_its_write_ahead_log(
-    tmp_path: Path, fault: str
+    tmp_path: Path,
+    suffix: str,
+    damage: Callable[[bytes], bytes] | None,
+    report: str,
+    caplog: pytest.LogCaptureFixture,
 ) -> None:
     async with keeper(tmp_path / "running") as server, KeeperClient(server.port) as ann:
         await ann.enter()
         for _ in range(20):
             await ann.append(b"milk")
         killed = shutil.copytree(tmp_path / "running", tmp_path / "killed")
-    log = killed / f"{FILE_NAME}-wal"
-    intact = log.read_bytes()
-    if fault == "missing":
-        log.unlink()
+    damaged = killed / f"{FILE_NAME}{suffix}"
+    if damage is None:
+        damaged.unlink()
     else:
-        log.write_bytes(intact.replace(b"milk", b"mill", 1))
+        damaged.write_bytes(damage(damaged.read_bytes()))
     files = {file: file.read_bytes() for file in killed.iterdir()}
-    assert cli.main(["list", str(killed)]) == 1
-    with pytest.raises(KeeperError, match=f"write-ahead log .* {fault}.*empty directory"):
-        await keeper(killed).__aenter__()
+    if (killed / FILE_NAME).exists():
+        assert cli.main(["list", str(killed)]) == 1
+    async with keeper(killed) as server, KeeperClient(server.port) as ann:
+        await ann.send(ann.hello())
+        assert (await last_refusal(ann)).reason == "unavailable"
+    assert re.search(f"{report}.*empty directory", caplog.text)
     assert files == {file: file.read_bytes() for file in killed.iterdir()}
 
+    if not suffix:
+        return
     with closing(sqlite3.connect(killed / FILE_NAME)) as connection:  # as the guide says
         assert connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
     assert cli.main(["list", str(killed)]) == 0
+
+
+async def test_an_unreadable_database_stops_only_the_keeper(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    (tmp_path / FILE_NAME).write_text("something else" * 100)
+    async with keeper(tmp_path):
+        await eventually(lambda: "not a database" in caplog.text)
 
 
 @pytest.mark.parametrize("suffix", ["", "-wal", "-shm"])
@@ -66,6 +93,8 @@ async def test_a_keeper_acknowledges_no_write_to_a_deleted_file(
             await ann.append(b"eggs")
         assert await ann.read() == [b"milk"]
     assert "removed or replaced" in caplog.text
+    if not suffix:  # The disk is lost.
+        shutil.rmtree(tmp_path)
     async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
         await ann.enter()
         assert await ann.read() == ([b"milk"] if suffix else [])

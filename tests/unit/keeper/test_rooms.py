@@ -158,8 +158,7 @@ def test_the_command_says_why_the_keeper_cannot_start(
         assert main(["--port", "0", "--keep", str(location)]) == 1
         return capsys.readouterr().err
 
-    (tmp_path / "keeper.sqlite3").write_text("something else" * 100)
-    assert "not a database" in error(tmp_path)
+    (tmp_path / "keeper.sqlite3").touch()
     assert "Choose a directory" in error(tmp_path / "keeper.sqlite3")
     assert "postgresql://" in error("mysql://host/database")
     monkeypatch.setitem(sys.modules, "wraft.keeper.postgresql", None)

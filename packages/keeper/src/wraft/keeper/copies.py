@@ -5,8 +5,8 @@ leader's no-op and the configuration that removes the keeper. A limit therefore 
 commands*: those of the current term that have no other kind of entry in their message. All other
 entries may use a reserve, and so may a snapshot, which needs space before it frees any. A leader
 whose entries are rejected takes a snapshot (see `wraft.core.consensus.extensions.keepers`).
-Only a command can shrink a state, and the keeper cannot tell which one does. So commands that have
-waited for a while may use a quarter of the reserve above `Limits.copy_bytes`.
+Only a command can shrink a state, and the keeper cannot tell which one does. So commands may use
+up to half of the reserve above `Limits.copy_bytes`, but wait ever longer as they approach that.
 
 Reserves are not shared, because the keeper cannot tell a real election from an attacker's. Each
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
@@ -49,6 +49,8 @@ FULL: Final = (
     " the owner of the site."
 )
 
+_QUOTA_SECONDS: Final = 3.0
+"""How long commands wait at least above the quota, while their member is told why."""
 _PARTS: Final = 64
 """Rows of `keeper_totals`."""
 _LARGEST_PAGE: Final = 512
@@ -239,8 +241,8 @@ class StoredCopy:
         checksum, *counts = numbers
         self.is_intact = checksum == _checksum(number, secret, state)
         self.state = _decode_state(state) if self.is_intact else KeeperState()
-        self.has_waited = False
-        """Whether the quota has delayed the next commands for long enough."""
+        self.waited = 0.0
+        """For how many seconds the quota has delayed the next commands."""
         # The bytes of its log and snapshot, and those of a snapshot that is not complete.
         self.used_bytes, self.incoming_bytes, self.allowance, self.day = counts
         self._stored = (self.state, *counts)
@@ -364,7 +366,8 @@ class StoredCopy:
             reserve = 0.0
         else:  # Commands never take all, or no later leader could store its no-op and commit.
             reserve = 0.5 if commands else 1.0
-        share = reserve or (0.25 if self.has_waited else 0.0)
+        earned = 0.5 - 0.25 * _QUOTA_SECONDS / self.waited if self.waited > _QUOTA_SECONDS else 0.0
+        share = reserve or earned
         if self.used_bytes + size > self._limit + share * (self._with_reserve - self._limit):
             raise self._quota_error()
         self._make_room(self.used_bytes, size, reserve=reserve)

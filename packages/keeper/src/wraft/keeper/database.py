@@ -42,6 +42,10 @@ class DatabaseError(Exception):
         self.is_full = is_full
 
 
+class DatabaseDamagedError(DatabaseError):
+    """Its files have lost data, so the keeper must not vote with them."""
+
+
 class Database(Protocol):
     """A connection. Statements have `?` for their values. All methods raise `DatabaseError`."""
 

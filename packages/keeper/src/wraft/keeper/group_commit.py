@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
 from wraft.keeper.copies import FULL, Limits, RejectionError, Transaction, choose_part
-from wraft.keeper.database import Database, DatabaseError
+from wraft.keeper.database import Database, DatabaseDamagedError, DatabaseError
 from wraft.keeper.sqlite import SqliteDatabase
 
 logger = logging.getLogger("wraft.keeper")
@@ -79,6 +79,7 @@ class GroupCommit:
         self._loop = asyncio.get_running_loop()
         self._thread = concurrent.futures.ThreadPoolExecutor(1, "wraft-keeper")
         self._database: Database
+        self._damage: DatabaseDamagedError | None = None
         self._waiting: defaultdict[bytes | None, deque[Job[Any]]] = defaultdict(deque)
         """A job stays in its room's queue until it has a result."""
         self._spent: dict[bytes | str | None, float] = {}
@@ -91,9 +92,11 @@ class GroupCommit:
         """The date at which this process last counted the days, and their number."""
 
     async def open(self, location: str) -> None:
-        """See `open_database`."""
+        """See `open_database`. Damage fails each job instead, so that the site stays up."""
         try:
             self._database = await self._loop.run_in_executor(self._thread, open_database, location)
+        except DatabaseDamagedError as error:
+            self._damage = error
         except BaseException:
             self._thread.shutdown(wait=False)
             raise
@@ -101,7 +104,8 @@ class GroupCommit:
     async def close(self) -> None:
         """Finish all jobs, and close the database."""
         await self._idle.wait()
-        await self._loop.run_in_executor(self._thread, self._database.close)
+        if self._damage is None:
+            await self._loop.run_in_executor(self._thread, self._database.close)
         self._thread.shutdown()
 
     def add(self, job: Job[T]) -> None:
@@ -147,6 +151,8 @@ class GroupCommit:
     # --- in the thread ----------------------------------------------------------------------------
 
     def _run(self, jobs: Sequence[Job[Any]], *, is_retry: bool = False) -> list[object]:
+        if self._damage is not None:
+            return [self._explain(self._damage)] * len(jobs)
         transaction = None
         try:
             transaction = Transaction(

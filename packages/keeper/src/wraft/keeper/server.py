@@ -50,8 +50,6 @@ _MAX_ENTRIES: Final = 4096
 _REFUSAL_SECONDS: Final = 1.0
 """The minimum interval between rejections of requests, which a leader repeats with each
 heartbeat."""
-_QUOTA_SECONDS: Final = 3.0
-"""How long commands wait above the quota, while their member is told why."""
 _SWEEP_SECONDS: Final = 3600.0
 _SWEEP_COPIES: Final = 16
 """How many expired copies are deleted before members get their turn."""
@@ -132,7 +130,7 @@ class KeeperServer:
         for this: another keeper could relay the challenge to its own members and use their
         signatures here
     :param check_token: returns what is wrong with an access token, or None
-    :raises DatabaseError: on entering the block, if the database cannot be opened
+    :raises DatabaseError: on entering the block, if an undamaged database cannot be opened
     """
 
     def __init__(
@@ -322,7 +320,7 @@ class KeeperServer:
             if copy is None or _describe(copy).keeper_id != keeper_id or is_needless:
                 return _describe(copy)
             before, now = copy.state, time.monotonic()
-            copy.has_waited = now - room.refused_at >= _QUOTA_SECONDS
+            copy.waited = now - room.refused_at
             try:
                 reply = copy.answer(room.keeper, connection.member, header, request, now)
             except RejectionError as refusal:

@@ -3,11 +3,12 @@
 import contextlib
 import shutil
 import sqlite3
+import sys
 from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from wraft.keeper.database import DatabaseError, prepare_tables
+from wraft.keeper.database import DatabaseDamagedError, DatabaseError, prepare_tables
 from wraft.storage.sqlite import DamageFound, check_log, inode
 
 FILE_NAME: Final = "keeper.sqlite3"
@@ -43,17 +44,13 @@ class SqliteDatabase:
 
     def _check_log(self, suspected: str = "") -> None:
         """Call this before SQLite opens the log, and silently discards what it cannot read."""
-        _, log, index = map(Path, self._files)
         try:
-            check_log(log)
-            # SQLite creates the index after the log, and removes it first.
-            damage = "its write-ahead log is missing" if index.exists() and not log.exists() else ""
+            _check_files(*map(Path, self._files))
         except DamageFound as error:
-            damage = str(error)
-        if damage and damage == suspected:
-            raise DatabaseError(f"{damage}. Nothing was changed. {_WAY_OUT}")
-        if damage:  # Another process's writes can look like damage, but not twice in one place.
-            self._check_log(damage)
+            # Another process's writes can look like damage, but not twice in one place.
+            if str(error) == suspected:
+                raise DatabaseDamagedError(f"{error}. Nothing was changed. {_WAY_OUT}") from error
+            self._check_log(str(error))
 
     def _find_files(self) -> list[tuple[int, int]] | None:
         with contextlib.suppress(OSError):
@@ -121,5 +118,26 @@ class SqliteDatabase:
         self._connection.close()
 
 
+def _check_files(main: Path, log: Path, index: Path) -> None:
+    if index.exists() and not log.exists():  # SQLite creates the index last, and removes it first.
+        raise DamageFound("its write-ahead log is missing")
+    # The index counts the committed frames of the log that has its salt: see SQLite's "WAL-mode
+    # File Format". It is never synced, so after a power loss it can be behind, but not ahead.
+    header, frames, salt = _header(index), check_log(log), _header(log)[16:24]
+    if frames < int.from_bytes(header[16:20], sys.byteorder) and header.startswith(salt, 32):
+        raise DamageFound(f"its write-ahead log is cut off after page {frames}")
+    if frames and not (main.exists() and main.stat().st_size):
+        raise DamageFound(f"its write-ahead log has data, but {FILE_NAME} is missing or empty")
+
+
+def _header(path: Path) -> bytes:
+    with contextlib.suppress(FileNotFoundError), path.open("rb") as file:
+        return file.read(40)
+    return b""
+
+
 def _translate(error: sqlite3.Error) -> DatabaseError:
-    return DatabaseError(str(error), is_full=getattr(error, "sqlite_errorname", "") in _FULL)
+    name = getattr(error, "sqlite_errorname", "")
+    if name.startswith(("SQLITE_CORRUPT", "SQLITE_NOTADB")):
+        return DatabaseDamagedError(f"{error}. {_WAY_OUT}")
+    return DatabaseError(str(error), is_full=name in _FULL)

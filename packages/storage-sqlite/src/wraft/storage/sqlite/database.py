@@ -313,8 +313,8 @@ _MASK = 0xFFFFFFFF
 _Sums = tuple[int, int]
 
 
-def check_log(path: Path) -> None:
-    """Check a write-ahead log, without changing it. A missing or empty one is correct.
+def check_log(path: Path) -> int:
+    """Check a write-ahead log, and return how many frames are valid. A missing log has none.
 
     SQLite reads the log up to the first frame with a bad checksum, and assumes that a crash cut off
     the rest. But each commit is fsynced before the next one starts, so if a complete commit and
@@ -326,17 +326,14 @@ def check_log(path: Path) -> None:
     :raises DamageFound: an acknowledged commit cannot be read
     :raises OSError: the file cannot be read
     """
-    try:
-        file = path.open("rb")
-    except FileNotFoundError:
-        return
-    with file:
+    with suppress(FileNotFoundError), path.open("rb") as file:
         head = file.read(_LOG_HEADER.size)
         if len(head) == _LOG_HEADER.size and file.peek(1):
-            _check_frames(file, head)
+            return _check_frames(file, head)
+    return 0
 
 
-def _check_frames(file: BinaryIO, head: bytes) -> None:
+def _check_frames(file: BinaryIO, head: bytes) -> int:
     magic, _, page_size, _, *rest = _LOG_HEADER.unpack(head)
     salts, sums = tuple(rest[:2]), (rest[2], rest[3])
     swap = (magic == _BIG_ENDIAN) != (sys.byteorder == "big")
@@ -350,7 +347,7 @@ def _check_frames(file: BinaryIO, head: bytes) -> None:
         frame_head = file.read(_FRAME_HEADER.size)
         page = file.read(page_size)
         if len(page) < page_size:
-            return
+            return wrong - 1 if wrong else number
         number += 1
         frame = _FRAME_HEADER.unpack(frame_head)
         # Frames with other salts are left over from an earlier use of the log.
