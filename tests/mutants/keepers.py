@@ -62,6 +62,13 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # States that differ
     Mutant(
+        "a modified state is not exposed in a tie",
+        "test_a_modified_state_loses_a_tie",
+        "core/driver/corruption.py",
+        "self._replay(request.index) == value",
+        "True",
+    ),
+    Mutant(
         "a repair omits the last applied entry",
         "test_corrupt_states_are_found_and_repaired",
         "core/driver/corruption.py",

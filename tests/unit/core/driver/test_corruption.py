@@ -91,8 +91,7 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
         name: DigestReply(1, 1, b"", digest.encode(), 0, warns=False)
         for name, digest in zip("abcdef", digests, strict=False)
     }
-    found = judge(replies, set(voters), "a", is_complete=is_complete)
-    assert found == (list(right), sorted(replies.keys() - set(right)))
+    assert judge(replies, set(voters), "a", is_complete=is_complete) == list(right)
 
 
 def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
@@ -164,15 +163,37 @@ def test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash(crashes_early: b
     assert (cluster.are_equal(), cluster.counts["repaired"]) == (True, 1 + crashes_early)
 
 
-def test_of_two_that_differ_neither_is_replaced_while_the_third_is_away() -> None:
+@pytest.mark.parametrize("is_leader", [False, True])
+@pytest.mark.parametrize("kept", [0.0, 1.0])
+@pytest.mark.parametrize("has_snapshot", [False, True])
+def test_a_modified_state_loses_a_tie(is_leader: bool, kept: float, has_snapshot: bool) -> None:
+    cluster = Cluster(kept=kept)
+    follower, away = cluster.followers
+    bad, good = (cluster.leader, follower) if is_leader else (follower, cluster.leader)
+    cluster.simulated.crash(away)
+    cluster.write()
+    cluster.run(1)
+    if has_snapshot:
+        cluster.members[good].take_snapshot()
+    cluster.ledger(bad).stain = 7
+    cluster.write()
+    cluster.until(lambda: cluster.counts["repaired"] or cluster.check(good).refusal)
+    assert (cluster.check(good).repairs, cluster.read(good), cluster.read(bad)) == (0, None, None)
+    assert cluster.ledger(bad) == cluster.ledger(good)
+
+
+def test_a_tie_that_only_an_absent_voter_can_break_stops_nobody() -> None:
     cluster = Cluster()
     good, away = cluster.followers
     cluster.simulated.crash(away)
     cluster.ledger(cluster.leader).stain = 7
+    cluster.members[cluster.leader].take_snapshot()  # So its log reproduces the wrong state.
     cluster.write()
     cluster.run(20)
     assert not cluster.counts["repaired"]
-    assert all(isinstance(cluster.read(name), StateFailed) for name in (good, cluster.leader))
+    for name in good, cluster.leader:
+        assert (cluster.read(name), cluster.check(name).corrupt_members) == (None, ())
+        assert cluster.check(name).mismatch
     cluster.simulated.start(away)
     cluster.run(3)
     assert (cluster.ledger(good).stain, cluster.are_equal(), cluster.read(good)) == (1, True, None)
@@ -203,6 +224,11 @@ def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:
     cluster.run(3)
     assert "the disk is full" in str(check.error)
     assert isinstance(cluster.read(name), StateFailed)
+    raft = cluster.members[name].raft
+    cluster.members[name].take_snapshot()
+    cluster.run(1)
+    assert raft is not None
+    assert raft.snapshot is None, "as a leader, it would send its corrupt state to others"
     check.keep = lambda _: None
     cluster.until(cluster.are_equal)
     assert check.error is None

@@ -735,7 +735,7 @@ class Node(Generic[Command, Result]):
             self.admin.step_down()
             # Keep a rollback to the previous program possible while the cluster uses its version.
             is_ahead = self._machine.version < self._machine.supported_version
-            if self._snapshot_on_exit and not is_ahead and driver.corruption.refusal is None:
+            if self._snapshot_on_exit and not is_ahead:
                 driver.request_snapshot()
 
     async def _halt_and_disconnect(self, driver: Driver) -> None:

@@ -7,7 +7,8 @@ It continues to store entries, vote and lead.
 **Rounds.** Some time after a change, the leader announces the last entry in its log. Each member
 sends its digest once it has applied exactly that entry, and the leader sends everyone its verdict
 (``judge``). Any message may be lost, so the leader repeats rounds with backoff until one completes
-without finding a difference. It then stays quiet until the next change.
+without finding a difference. It then stays quiet until the next change. After a tie, each member
+also says whether its log reproduces its state, which exposes a change made outside a command.
 
 **Replays.** Each member also records its digests in its own journal, and checks its replay against
 the latest one when it starts. If they differ, nobody knows which is right, so the member has no say
@@ -15,8 +16,8 @@ in rounds, serves no clients and takes no snapshot, which would replace the log.
 entries and leads, because the others may need it. This lasts until it is repaired by a member
 without that doubt, or an operator accepts its state.
 
-**Repairs.** A corrupt member serves no linearizable reads. It fetches a copy of the state from a
-correct member (``driver.state_copies``), passes its own state to ``keep``, restores the copy, and
+**Repairs.** A corrupt member serves no linearizable reads and takes no snapshot. It fetches a
+correct member's state (``driver.state_copies``), passes its own to ``keep``, restores the copy, and
 reapplies the later entries from its own log. It then takes an ordinary snapshot. The log, term and
 vote never change, so after a crash the journal has either the old snapshot or the new one. If it
 has the old one, the next round detects the corruption again.
@@ -33,7 +34,7 @@ from typing import Any, Final
 from msgspec import Struct
 
 from wraft.core.consensus.state import RaftState
-from wraft.core.driver.apply import apply_again
+from wraft.core.driver.apply import apply_again, install
 from wraft.core.driver.state_copies import StateCopies
 from wraft.core.driver.timer_queue import Timed
 from wraft.core.errors import StateFailed, UnsupportedVersion
@@ -62,7 +63,7 @@ _MAX_REPAIR_DOUBLINGS: Final = 8
 
 
 class Mismatch(Struct, frozen=True):
-    """The states of these members differed from the cluster's after entry ``last_index``.
+    """The states of these members differed from another's after entry ``last_index``.
 
     The cause is an entry at or after ``first_index``, or a direct change to a state in that period.
     """
@@ -115,24 +116,22 @@ def judge(
     leader: NodeId,
     *,
     is_complete: bool,
-) -> tuple[list[NodeId], list[NodeId]]:
-    """Split members with comparable digests into correct and corrupt ones.
+) -> list[NodeId]:
+    """Of members with comparable digests, return those that have the correct state.
 
-    The correct state is the one held by the most voters, then by the most members. If there is
-    still a tie that a missing member could break, nobody is correct yet. Otherwise the leader's
-    state wins, or else that of the lowest id.
+    It is the one held by the most voters, then by the most members, then one that a log reproduces.
+    A tie has no winner until the evidence is complete. Then the leader wins, or else the lowest id.
     """
     groups: dict[bytes, list[NodeId]] = {}
     for member in sorted(replies):
         groups.setdefault(replies[member].digest, []).append(member)
 
-    def weight(group: list[NodeId]) -> tuple[int, int]:
-        return len(voters & set(group)), len(group)
+    def weight(group: list[NodeId]) -> tuple[int, int, bool]:
+        return len(voters & set(group)), len(group), any(replies[one].reproduced for one in group)
 
     most = max(map(weight, groups.values()))
     best = [group for group in groups.values() if weight(group) == most]
-    right = max(best, key=lambda group: leader in group) if is_complete or len(best) == 1 else []
-    return right, sorted(replies.keys() - right)
+    return max(best, key=lambda group: leader in group) if is_complete or len(best) == 1 else []
 
 
 class _Round(Struct):
@@ -173,8 +172,6 @@ class CorruptionCheck(Timed):
         """Why this member serves no linearizable reads, or None."""
         self.copy: StateChunk | None = None
         """The cluster's state. While it is set, call ``repair`` after each step."""
-        self.is_repairing = False
-        """While true, take no snapshot, because the repair needs the entries after the copy."""
         self.keep: Callable[[CorruptState], None] = lambda _: None
         """Saves the state that a repair replaces. If it raises, the repair is abandoned."""
         self.corrupt_members: tuple[NodeId, ...] = ()
@@ -205,6 +202,7 @@ class CorruptionCheck(Timed):
         self._hashed_at = raft.now
         self._pause = 0.0
         """The minimum seconds between digests, based on the cost of the latest one."""
+        self._is_repairing = False
         self._repaired_at = -inf
         self._attempts = 0
         """The number of repairs in quick succession."""
@@ -212,8 +210,13 @@ class CorruptionCheck(Timed):
         self._round: _Round | None = None
         self._rounds = 0
         self._repetitions = 0
+        self._breaks_tie = False
         self._has_changed = False
         """Whether something has changed since the latest round began, so that another is due."""
+
+    @property
+    def _snapshot_index(self) -> Index:
+        return 0 if self._raft.snapshot is None else self._raft.snapshot.index
 
     def comparison(self) -> Comparison:
         return Comparison(
@@ -275,7 +278,7 @@ class CorruptionCheck(Timed):
         asked = (raft.configuration.replicas & raft.connected) | {raft.node_id}
         self._rounds += 1
         # No member has applied more than this, and later entries follow the request.
-        request = DigestRequest(raft.term, self._rounds, raft.log.last_index)
+        request = DigestRequest(raft.term, self._rounds, raft.log.last_index, self._breaks_tie)
         self.wake_at(now + 2 * self._interval + self._pause / 10)
         self._round = _Round(request, asked)
         for member in sorted(asked - {raft.node_id}):
@@ -294,7 +297,7 @@ class CorruptionCheck(Timed):
         raft, replies = self._raft, ended.replies
         self._round = None
         voters = raft.configuration.all_voters & raft.configuration.replicas
-        is_complete = voters | ended.asked <= replies.keys()
+        is_complete = ended.request.breaks_tie and voters | ended.asked <= replies.keys()
         programs: dict[bytes, dict[NodeId, DigestReply]] = {}
         for member, reply in replies.items():
             if reply.digest:
@@ -303,21 +306,26 @@ class CorruptionCheck(Timed):
             layout: judge(group, voters, raft.node_id, is_complete=is_complete)
             for layout, group in programs.items()
         }
-        corrupt = tuple(sorted(member for _, wrong in judged.values() for member in wrong))
-        agreed = min((replies[member].agreed_index for member in corrupt), default=0)
+        winners = {one: judged[reply.layout] for one, reply in replies.items() if reply.digest}
+        corrupt = tuple(sorted(one for one, right in winners.items() if right and one not in right))
+        tied = tuple(sorted(one for one, right in winners.items() if not right))
+        agreed = min((replies[member].agreed_index for member in corrupt + tied), default=0)
+        self._breaks_tie = bool(tied or (corrupt and self._breaks_tie))
         term, number = _round_of(ended.request)
         # A member whose replay differs has no digest and warns. Any healthy member can repair it.
         healthy = {one for one, reply in replies.items() if reply.digest or not reply.warns}
-        sources = sorted(healthy.difference(corrupt))
+        sources = sorted(healthy.difference(corrupt, tied))
         for member, reply in sorted(replies.items()):
-            right = judged[reply.layout][0] if reply.digest else sources if reply.warns else ()
-            self._send(member, DigestVerdict(term, number, tuple(right), corrupt, agreed))
+            right = winners.get(member, sources if reply.warns else [])
+            self._send(member, DigestVerdict(term, number, tuple(right), corrupt, agreed, tied))
         # Verdicts can be lost, so repeat the round while any member still reports corruption.
-        warns = corrupt or any(reply.warns for reply in replies.values())
+        warns = corrupt or tied or any(reply.warns for reply in replies.values())
         is_settled = len(replies) == len(ended.asked) and not warns
         wait = self._interval * 2 ** min(self._repetitions, _MAX_DOUBLINGS)
         self._repetitions = 0 if is_settled else self._repetitions + 1
-        if self._has_changed:
+        if tied and not ended.request.breaks_tie:
+            self.wake_at(self._clock())  # A snapshot would destroy the evidence.
+        elif self._has_changed:
             self.wake_at(self._clock() + self._interval)
         else:
             self.wake_at(inf if is_settled else self._clock() + wait)
@@ -336,7 +344,7 @@ class CorruptionCheck(Timed):
         if (digest := self._digest(expected.index)) is None:
             return
         if fields := digest.differences(expected.parts, expected.failed_count):
-            first = 1 if raft.snapshot is None else raft.snapshot.index + 1
+            first = self._snapshot_index + 1
             self._replayed = Mismatch((raft.node_id,), first, expected.index)
             machine.replay_error = (
                 f"replaying entries {first} to {expected.index} does not reproduce the state that "
@@ -371,8 +379,23 @@ class CorruptionCheck(Timed):
         layout, value = (digest.layout, digest.value) if digest and digest.has_state else (b"", b"")
         self._has_answered = True
         warns = bool(self.corrupt_members or self._machine.replay_error)
-        reply = DigestReply(*_round_of(request), layout, value, self._agreed_index, warns)
+        same = request.breaks_tie and bool(value) and self._replay(request.index) == value
+        reply = DigestReply(*_round_of(request), layout, value, self._agreed_index, warns, same)
         self._send(raft.leader, reply)
+
+    def _replay(self, index: Index) -> bytes | None:
+        """Return the digest of a new State, which no other code has seen, after this entry."""
+        snapshot, started = self._raft.snapshot, self._clock()
+        try:
+            twin = StateMachine(type(self._machine.state)())
+            if snapshot is not None:
+                install(snapshot, twin)
+            apply_again(self._raft.log.slice(self._snapshot_index + 1, index + 1), twin)
+            return twin.digest().value
+        except Exception:  # noqa: BLE001 - the user's code, such as a constructor with arguments
+            return None
+        finally:
+            self._pause += (self._clock() - started) / _TIME_FRACTION
 
     def _record_digest(self, index: Index) -> Digest | None:
         """Record and return the digest of the state, which has applied exactly this entry."""
@@ -429,10 +452,11 @@ class CorruptionCheck(Timed):
         elif self.refusal is not None and own not in corrupt:
             corrupt = (*corrupt, own)  # It had no digest this time.
         is_new, self.corrupt_members = corrupt != self.corrupt_members, corrupt
-        if not verdict.corrupt:
+        if not (named := verdict.corrupt + verdict.tied):
             return
         agreed = self._agreed_index if own in corrupt else verdict.agreed_index
-        self.mismatch = mismatch = Mismatch(corrupt, min(agreed + 1, request.index), request.index)
+        is_new |= self.mismatch is None or self.mismatch.members != named
+        self.mismatch = mismatch = Mismatch(named, min(agreed + 1, request.index), request.index)
         if is_new:
             _log.error(
                 "member %s: %s. Either apply is not deterministic, or something else has changed "
@@ -463,13 +487,13 @@ class CorruptionCheck(Timed):
         if waited > 2 ** (_MAX_REPAIR_DOUBLINGS + 1):
             self._attempts = 0
         is_early = waited < 2 ** min(self._attempts, _MAX_REPAIR_DOUBLINGS)
-        if self.is_repairing or is_early or not sources:
+        if self._is_repairing or is_early or not sources:
             return
-        self.is_repairing = True
+        self._is_repairing = True
         self._copies.fetch(
             sources[number % len(sources)],
             raft.rng.getrandbits(47),
-            newer_than=0 if raft.snapshot is None else raft.snapshot.index - 1,
+            newer_than=max(0, self._snapshot_index - 1),
             timeout=raft.config.propose_timeout,
             done=self._on_fetched,
         )
@@ -478,7 +502,7 @@ class CorruptionCheck(Timed):
         if copy is not None and copy.index:
             self.copy = copy
         else:
-            self.is_repairing = False  # The next verdict tries again.
+            self._is_repairing = False  # The next verdict tries again.
 
     def repair(self) -> bool:
         """Adopt ``copy`` once this member has applied that far. Return whether the state changed.
@@ -490,9 +514,8 @@ class CorruptionCheck(Timed):
         is_needed = (self.refusal or machine.replay_error) and machine.error is None
         if copy is None or (is_needed and copy.index > raft.applied_index):
             return False
-        self.copy, self.is_repairing = None, False
-        is_compacted = raft.snapshot is not None and raft.snapshot.index > copy.index
-        if not is_needed or mismatch is None or is_compacted:
+        self.copy, self._is_repairing = None, False
+        if not is_needed or mismatch is None or self._snapshot_index > copy.index:
             return False
         self._repaired_at = self._clock()
         self._attempts += 1

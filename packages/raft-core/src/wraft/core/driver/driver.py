@@ -858,11 +858,9 @@ class Driver:
 
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Pass the algorithm a snapshot of the state at its applied index."""
-        if self.corruption.is_repairing:
-            return
         self.raft.wants_snapshot = False
-        if self.state_error is not None:
-            return  # The state may be wrong, so it must not replace the log.
+        if self.state_error or self.corruption.refusal:
+            return  # The state may be wrong, so it must not replace the log or reach a peer.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.

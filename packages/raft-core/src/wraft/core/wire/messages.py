@@ -480,6 +480,7 @@ class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
     leader_term: Term
     round: Count
     index: Index
+    breaks_tie: bool = False
 
 
 @final
@@ -488,6 +489,7 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
 
     ``agreed_index`` is the latest index at which the sender's state matched another member's.
     ``warns`` means that the sender believes some member to be corrupt, or that its replay differed.
+    ``reproduced`` answers ``breaks_tie``: the sender's snapshot and log lead to this digest.
     """
 
     leader_term: Term
@@ -496,13 +498,14 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     digest: bytes
     agreed_index: Index
     warns: bool
+    reproduced: bool = False
 
 
 @final
 class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     """Which members have the cluster's state in the receiver's layout, and which are corrupt.
 
-    ``corrupt`` covers all layouts, and ``agreed_index`` is the lowest among those members. If
+    ``corrupt`` and ``tied`` cover all layouts, and ``agreed_index`` is the lowest among them. If
     the receiver warned without a digest, ``right`` lists all members that could repair it.
     """
 
@@ -511,6 +514,7 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     right: tuple[NodeId, ...]
     corrupt: tuple[NodeId, ...]
     agreed_index: Index
+    tied: tuple[NodeId, ...] = ()
 
 
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict

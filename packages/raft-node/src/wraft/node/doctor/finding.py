@@ -126,7 +126,7 @@ def check_states(status: Status) -> Finding:
             return Finding("states", "This member has not yet compared its state with another.")
         return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
     corrupt = ", ".join(comparison.corrupt_members)
-    now = f"{corrupt} will not serve reads until repaired." if corrupt else "It was repaired."
+    now = corrupt and f"{corrupt} will not serve reads until repaired."
     return Finding(
         "states",
         " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),

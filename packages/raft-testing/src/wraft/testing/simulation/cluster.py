@@ -423,9 +423,9 @@ class SimulatedCluster:
 
     def _check_verdict(self, verdict: DigestVerdict) -> None:
         self.counts["states agreed"] += len(verdict.right) > 1
-        self.counts["states differed"] += bool(verdict.corrupt)
-        self.counts["nobody was right"] += bool(verdict.corrupt) and not verdict.right
-        if verdict.corrupt and not self.corrupted:
+        self.counts["states differed"] += bool(verdict.corrupt or verdict.tied)
+        self.counts["nobody was right"] += bool(verdict.tied)
+        if (verdict.corrupt or verdict.tied) and not self.corrupted:
             violation = InvariantViolated("no false alarm", f"nobody is corrupt, but {verdict}")
             self.violation = self.violation or violation
 

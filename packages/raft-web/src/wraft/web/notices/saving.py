@@ -340,7 +340,7 @@ def mismatch_notice(status: Status) -> str:
     elif comparison.repairs:
         now = "This device has taken the data of the others."
     else:
-        now = "The others will take this device's data."
+        now = "This device has kept its data."
     return (
         f"The same changes have given different data on different devices. {now} For the app's "
         f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "
