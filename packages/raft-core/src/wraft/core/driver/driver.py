@@ -860,7 +860,7 @@ class Driver:
         """Pass the algorithm a snapshot of the state at its applied index."""
         self.raft.wants_snapshot = False
         if self.state_error or self.corruption.refusal:
-            return  # The state may be wrong, so it must not replace the log or reach a peer.
+            return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
