@@ -349,7 +349,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "the state of a clone is not kept",
         "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
         "web/shell/old_versions.py",
-        ' and self.keep(node.contents, "cloned")',
+        ' and self.keep(lambda: node.salvage()[0], "cloned")',
         "",
     ),
     Mutant(

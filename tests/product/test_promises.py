@@ -30,7 +30,7 @@ BUGS = {
     "private": ("web/shell/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
         "web/shell/member_display.py",
-        "self.room.optimistic_contents",
+        "self.room.salvage()",
         "type(own := self.node.contents)(self.page.make_state(), own.timeline)",
     ),
 }

@@ -393,13 +393,14 @@ def test_a_change_makes_only_its_own_row_again(ann: Page, ben: Page) -> None:
 def test_a_missing_item_that_two_people_add_appears_once(
     visit: Visit[TodoState], ann: Page, ben: Page
 ) -> None:
-    other = TodoState({"x": Todo("X"), "b": Todo("Y")})
+    other = TodoState({"x": Todo("X"), "b": Todo("Y")}, "Shop")
     ann.go_offline()
     for window in ann, ben:
         for _, command in list(missing_items(visit.state, other)):
             window.room.propose(command)
     ann.go_online()
-    assert items(ann) == "A B+ C X Y"
+    assert (items(ann), visit.state.name) == ("A B+ C X Y", "Shop")
+    assert list(missing_items(visit.state, TodoState(name="Old"))) == [("Name: Old", None)]
 
 
 def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState], ann: Page) -> None:

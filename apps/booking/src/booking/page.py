@@ -53,7 +53,9 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
 
 
 def missing_items(plan: Plan, other: Plan) -> Iterator[tuple[str, object]]:
-    """Yield the slots and bookings that only `other` has. A newer booking is not replaced."""
+    """Yield what only `other` has. A newer title or booking is not replaced."""
+    if other.title not in ("", plan.title):
+        yield f"Title: {other.title}", None if plan.title else Plan.rename(other.title)
     for number, slot in other.slots.items():
         if (now := plan.slots.get(number)) is None or slot.holder not in ("", now.holder):
             text = f"{slot.label}: {slot.name}" if slot.holder else slot.label

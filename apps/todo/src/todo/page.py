@@ -260,11 +260,13 @@ CREDITS = h.footer(
 )
 
 
-def missing_items(state: TodoState, other: TodoState) -> Iterator[tuple[str, Call[None]]]:
-    """Return the items and ticks that only another version has. Items are compared by title.
+def missing_items(state: TodoState, other: TodoState) -> Iterator[tuple[str, Call[None] | None]]:
+    """Return the name, items and ticks that only another version has, comparing items by title.
 
     Every device derives the same id, so an item that two people add appears once.
     """
+    if other.name not in ("", state.name):  # The current name may be the newer one.
+        yield f"Name: {other.name}", None if state.name else TodoState.rename(other.name)
     ids = {todo.title: id for id, todo in state.todos.items()}
     completed = {todo.title for todo in state.todos.values() if todo.completed}
     for old_id, todo in other.todos.items():

@@ -1,7 +1,8 @@
-"""Every way of copying the data also copies its timers."""
+"""Every way of copying the data also copies its timers and its people."""
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from unittest.mock import patch
@@ -9,7 +10,7 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
-from wraft.core import Context
+from wraft.core import Context, Stopped
 from wraft.core.journal.forced_recovery import restore_backup
 from wraft.transport.common.cluster_key import new_key
 from wraft.web.page.urls import parse_fragment
@@ -101,6 +102,31 @@ async def test_a_copy_keeps_its_timers_and_never_reuses_their_ids(
     assert copy.key != devices.key
     assert await copy.app.member.propose(SET) == 3
     assert await total_later(copy) == 20
+
+
+@pytest.mark.parametrize("route", [file, set_aside, daily_version])
+async def test_a_copy_keeps_the_names_and_the_owners(
+    devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
+) -> None:
+    await ann.display.node.admin.set_metadata({"person:b": b'["Ben",1,true]', "person:c": b"?"})
+    room = (await route(devices, ann)).display.room
+    assert room.name_of("person:b") == "Ben"
+    assert room.presence.identity.directory.owners == {room.me.id, "person:b"}
+
+
+@pytest.mark.parametrize("route", [file, set_aside])
+async def test_a_copy_has_each_change_once_even_if_it_is_not_known_to_be_committed(
+    devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
+) -> None:
+    ann.databases.held = True
+    ann.display.node.submit(Add(1), lambda _: None)  # only in the log
+    for amount in 20, 300:  # The first is also in the log, and the second waits for it.
+        ann.app.member.propose(Add(amount))
+        await asyncio.sleep(0.01)
+    ann.display.node.halt(Stopped("it has crashed"))
+    ann.databases.release()
+    assert ann.app.member.state.total == 0
+    assert (await route(devices, ann)).app.member.state.total == 321
 
 
 async def test_a_file_has_the_timers_of_pending_changes(devices: Devices, ann: Browser) -> None:

@@ -24,6 +24,7 @@ from wraft.core.consensus.extensions.amnesia import recovery_warning
 from wraft.core.consensus.extensions.keepers import is_uploading
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
+from wraft.core.driver.apply import apply_to_copy
 from wraft.core.driver.corruption import CorruptState
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
@@ -552,8 +553,22 @@ class Node(Generic[Command, Result]):
 
     @property
     def contents(self) -> Contents:
-        """``state`` with its clock and timers, for ``prepare_bootstrap``. Do not modify it."""
-        return Contents(self._machine.state, self._machine.timeline)
+        """``state`` with its timers and metadata, for ``prepare_bootstrap``. Do not modify it."""
+        return Contents(self._machine.state, self._machine.timeline, self.admin.metadata)
+
+    def salvage(self) -> tuple[Contents, tuple[QueuedCommand, ...]]:
+        """Return ``contents`` with the whole log applied, and the queued commands that it lacks.
+
+        Use this before abandoning a journal: entries that this member does not know to be committed
+        may have been acknowledged. It also works after an error has stopped the member.
+        """
+        driver = self._started()
+        log, applied = driver.raft.log, driver.raft.applied_index
+        if self._machine.error is not None or not log.base_index <= applied < log.last_index:
+            return self.contents, self.queued
+        copy = apply_to_copy(log.slice(applied + 1, log.last_index + 1), self._machine)
+        pending = tuple(item for item in self.queued if item.outcome_in(copy.sessions) is None)
+        return Contents(copy.state, copy.timeline, self.admin.metadata), pending
 
     def now(self) -> float:
         """Estimate the ``Context.now`` of a command that is proposed now.

@@ -133,7 +133,7 @@ def save_profile(area: Area, profile: Profile) -> None:
 # --- the people of one cluster --------------------------------------------------------------------
 
 
-class _Entry(msgspec.Struct, frozen=True, array_like=True):
+class Listing(msgspec.Struct, frozen=True, array_like=True):
     """A person in the metadata."""
 
     name: str  # "" if they have not chosen one
@@ -141,7 +141,17 @@ class _Entry(msgspec.Struct, frozen=True, array_like=True):
     is_owner: bool
 
 
-_decode_entry: Final = JsonDecoder(_Entry).decode
+_decode_listing: Final = JsonDecoder(Listing).decode
+
+
+def people_in(metadata: Mapping[str, bytes]) -> dict[str, Listing]:
+    """Return the people that a cluster's metadata lists, by id."""
+    people = {}
+    for key, value in metadata.items():
+        if key.startswith(PERSON):
+            with suppress(msgspec.DecodeError):  # Any member can set metadata.
+                people[key] = _decode_listing(value)
+    return people
 
 
 class Directory:
@@ -158,14 +168,12 @@ class Directory:
         if entries == self.metadata:
             return
         self.metadata, self.profiles, self.owners = entries, {}, set()
-        for person, value in entries.items():
-            with suppress(msgspec.DecodeError):  # Any member can set metadata.
-                entry = _decode_entry(value)
-                name = clean_name(entry.name or _made_up_name(person)) or "?"
-                colour = entry.colour % len(COLOURS)
-                self.profiles[person] = Profile(name, colour, chosen=bool(entry.name), id=person)
-                if entry.is_owner:
-                    self.owners.add(person)
+        for person, entry in people_in(entries).items():
+            name = clean_name(entry.name or _made_up_name(person)) or "?"
+            colour = entry.colour % len(COLOURS)
+            self.profiles[person] = Profile(name, colour, chosen=bool(entry.name), id=person)
+            if entry.is_owner:
+                self.owners.add(person)
 
     def name_of(self, person: str) -> str:
         """Return a person's chosen or generated name; "Somebody" if the id is not a person's."""
@@ -259,7 +267,7 @@ class Identity:
         profile, listed = self.profile, self.directory.metadata
         name = profile.name if profile.chosen else ""
         is_needed = profile.chosen or (self.is_owner and not self.directory.owners)
-        entry = msgspec.json.encode(_Entry(name, profile.colour, self.is_owner))
+        entry = msgspec.json.encode(Listing(name, profile.colour, self.is_owner))
         if listed.get(profile.id) == entry:
             self._note(is_renamed=False)  # From now on, follow their other devices.
         elif is_needed and (profile.id in listed or len(listed) < MAX_LISTED):

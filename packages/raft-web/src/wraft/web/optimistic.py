@@ -27,7 +27,7 @@ class OptimisticState:
         self, base: Contents, changes: Iterable[Change], guess: Callable[..., Guess]
     ) -> Contents:
         """Return a copy with these changes, or `base` itself if none can be shown."""
-        state, old = base
+        state, old, metadata = base
         pending = [change for change in changes if change.error is None]
         self._failed.intersection_update(pending)
         self._not_optimistic.intersection_update(pending)
@@ -49,7 +49,7 @@ class OptimisticState:
                     (self._not_optimistic if is_hidden else self._failed).add(change)
                     break  # It may have changed the copy: start again.
             else:
-                return Contents(copy, timeline)
+                return Contents(copy, timeline, metadata)
         return base
 
     def _shown(self, pending: list[Change]) -> list[Change]:

@@ -1,6 +1,7 @@
 """Applies committed commands, and detects which of a peer's proposals were already applied."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from copy import deepcopy
 from typing import Any
 
 from msgspec import Struct
@@ -134,6 +135,22 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> No
                 _apply_configuration(entry, machine)
     finally:
         machine.on_applied, machine.on_failed = observers
+
+
+def apply_to_copy(
+    entries: Sequence[Entry], machine: StateMachine[Any, Any]
+) -> StateMachine[Any, Any]:
+    """Return a copy of ``machine`` with these entries, up to the first that cannot be applied."""
+    copy: StateMachine[Any, Any] = StateMachine(deepcopy(machine.state))
+    copy.restore(machine.snapshot(), machine.version)
+    copy.quota_bytes = machine.quota_bytes
+    for count, entry in enumerate(entries):
+        try:
+            apply_again([entry], copy)
+            copy.update_state()
+        except (UnsupportedVersion, StateFailed):  # It may have been partly applied.
+            return apply_to_copy(entries[:count], machine)
+    return copy
 
 
 def _apply_commands(

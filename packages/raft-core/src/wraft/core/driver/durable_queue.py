@@ -52,6 +52,7 @@ from wraft.core.state_machine.sessions import (
     COMMAND_OVERHEAD,
     Outcome,
     SessionCommands,
+    Sessions,
     encode_session_commands,
 )
 from wraft.core.state_machine.state_machine import StateMachine
@@ -107,6 +108,11 @@ class QueuedCommand:
     def was_proposed(self) -> bool:
         """Whether another member may have applied it already."""
         return self.record.proposed_at is not None
+
+    def outcome_in(self, sessions: Sessions) -> Outcome | None:
+        """Return its outcome, if the state with these sessions is known to include it."""
+        outcome = sessions.find_outcomes(_session_commands([self], "")).get(self.record.sequence)
+        return None if outcome is None or outcome.status == EXPIRED else outcome
 
 
 class DurableQueue(Timed):
@@ -305,9 +311,7 @@ class DurableQueue(Timed):
         found = []
         for item in self.commands.values() if self._proposed is None else ():
             if item.error is None:
-                known = self._machine.sessions.find_outcomes(_session_commands([item], ""))
-                outcome = known.get(item.record.sequence)
-                if outcome is None or outcome.status == EXPIRED:
+                if (outcome := item.outcome_in(self._machine.sessions)) is None:
                     break
                 found.append((item, outcome))
         return found

@@ -31,7 +31,7 @@ from wraft.core.journal.records import (
 )
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.state_machine.timeline import Contents
-from wraft.core.types import CONFIGURATION, NodeId, Release
+from wraft.core.types import CLOSED, CONFIGURATION, NodeId, Release
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 MAX_NONCES: Final = 8
@@ -111,6 +111,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
             state_version=machine.supported_version,
             app=machine.app,
             release=machine.release,
+            metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
         )
         await storage.load()
         await append_and_wait(storage, first_record(node_id))

@@ -94,3 +94,5 @@ class Contents(NamedTuple):
 
     state: Any
     timeline: Timeline
+    metadata: Mapping[str, bytes] = {}
+    """See ``Admin.metadata``. Pages list the people there whose ids a State stores."""

@@ -223,9 +223,9 @@ class MemberDisplay:
             self._save_file()
 
     def _save_file(self) -> None:
-        """Save what the user sees, including pending changes, as the storage may be full."""
+        """Save all that this device has, including pending changes, as the storage may be full."""
         try:
-            text = encode_file(self.store.app, self.room.optimistic_contents, self.store.kind)
+            text = encode_file(self.store.app, self.room.salvage(), self.store.kind)
         except Exception as error:  # noqa: BLE001  (the app's code)
             self.document.messages.show(f"The file could not be made: {error_text(error)}.")
         else:

@@ -162,7 +162,8 @@ class MemberRunner:
                 thrifty_delay=0.025,
                 # A window that opens alone shows the entries up to its stored commit index. It may
                 # be killed, and a browser may drop what a page writes to disk while it closes.
-                commit_save_delay=0.1,
+                # Only that index protects an entry from a keeper that was rolled back.
+                commit_save_delay=0 if store.kind is Kind.KEPT else 0.1,
             ),
             bootstrap=bootstrap,
             queue=PendingChangeStore(
@@ -207,7 +208,7 @@ class MemberRunner:
             restart=partial(self._restart, node),
             local_space=partial(self._local_space, storage),
             with_names=room.presence.names.put_into,
-            keep_copy=lambda: self._old_versions.keep(room.optimistic_contents, "replaced"),
+            keep_copy=lambda: self._old_versions.keep(room.salvage, "replaced"),
             on_removed=new_link.offer,
         )
         keeping = None

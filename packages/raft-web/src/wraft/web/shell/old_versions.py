@@ -182,13 +182,13 @@ class OldVersions:
         def on_status(status: Status) -> None:
             nonlocal was_unreadable
             # The journal of a clone never starts again. If its state is not kept, the user decides.
-            if status.stopped_by(Superseded) and self.keep(node.contents, "cloned"):
+            if status.stopped_by(Superseded) and self.keep(lambda: node.salvage()[0], "cloned"):
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state_error is not None and not status.applied_index
             # A missing release is no loss: the updated page reads the snapshot.
             if is_unreadable and not (was_unreadable or status.missing_release):
-                self.keep(node.contents, "unreadable")
+                self.keep(lambda: node.contents, "unreadable")
             was_unreadable = is_unreadable
 
         node.observe_status(on_status)
@@ -240,7 +240,7 @@ class OldVersions:
 
         :raises StorageFull: it does not fit, so the repair must wait
         """
-        if not self.keep(contents, "corrupt"):
+        if not self.keep(lambda: contents, "corrupt"):
             raise StorageFull("this browser has no space for it")
 
     def _stored(self) -> list[_Version]:
@@ -253,13 +253,14 @@ class OldVersions:
     def _versions(self) -> list[_Version]:
         return self._stored() + ([self._unstored] if self._unstored else [])
 
-    def keep(self, contents: Contents, reason: Reason) -> bool:
+    def keep(self, read: Callable[[], Contents], reason: Reason) -> bool:
         """Store a state next to the earlier ones, and return whether it may now be discarded.
 
         If it does not fit, the banner offers it until the page is closed. Once the user has deleted
         it there, the next call with the same reason returns True.
         """
         try:
+            contents = read()
             text = encode_file(self._store.app, contents, self._store.kind)
             is_empty = _is_empty(contents, self._make_state())
         except Exception:  # noqa: BLE001  (the app's code)

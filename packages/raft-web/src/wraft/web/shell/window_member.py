@@ -136,11 +136,24 @@ class WindowMember(BaseRoom):
         base, changes = self.borrowed or self._node.contents, self.changes
         if self.borrowed is not None:  # It may include those that this device has sent before.
             changes = [change for change in changes if not change.was_proposed]
+        return self._with_changes(base, changes, self._optimistic)
+
+    def salvage(self) -> Contents:
+        """Return everything that this device has: its whole log, and its pending changes."""
+        if self.borrowed is not None:
+            return self.optimistic_contents
+        base, queued = self._node.salvage()
+        changes = [change for change in queued if not change.is_obsolete]
+        return self._with_changes(base, changes, OptimisticState())
+
+    def _with_changes(
+        self, base: Contents, changes: Sequence[Change], optimistic: OptimisticState
+    ) -> Contents:
         if not changes:
             return base
         now, version = self._node.now(), self.status.state_version
         guess = partial(Guess, self.presence.people.me.id, now, version, is_owner=self.is_owner)
-        return self._optimistic.of(base, changes, guess)
+        return optimistic.of(base, changes, guess)
 
     @property
     def status(self) -> Status:

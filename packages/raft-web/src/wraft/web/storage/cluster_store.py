@@ -133,7 +133,7 @@ class ClusterStore:
             return None
         storage, transport = self.open(member), MemoryNetwork().transport()
         async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
-            return None if node.status().closed else node.contents
+            return None if node.status().closed else node.salvage()[0]
 
     def item_key(self, item: str) -> str:
         """Return this cluster's key in local storage for one of the patterns above."""

@@ -6,7 +6,7 @@
 snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
 key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other file
 opens as a devices-only cluster, so that opening it never uploads private data.
-`now`, `next_timer` and `timers` are those of the `Timeline`.
+`now`, `next_timer` and `timers` are those of the `Timeline`, and `people` has names and owners.
 """
 
 from __future__ import annotations
@@ -17,11 +17,14 @@ from typing import Annotated, Any, Final
 import msgspec
 
 from wraft.core import SnapshotState
+from wraft.core.consensus.configuration import MAX_METADATA_BYTES
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import SchemaMismatch, StateDecoder
 from wraft.core.state_machine.timeline import Contents, Timeline, Timer
+from wraft.core.types import Name
 from wraft.transport.common.cluster_key import Kind
 from wraft.transport.common.decoding import Count, JsonDecoder
+from wraft.web.identity import PERSON, Listing, people_in
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
 """Twice the default state quota. A larger file, such as a video, could crash the page."""
@@ -41,14 +44,16 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     now: Annotated[float, msgspec.Meta(ge=0, le=2**53)] = 0.0
     next_timer: Count = 1
     timers: dict[Count, Timer] = {}
+    people: dict[Name, Listing] = {}
     state: msgspec.Raw = msgspec.Raw()
     snapshot: bytes | None = None
 
 
 def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     """Return the text of a file. Raises what the State's `snapshot` raises."""
-    state, timeline = contents
-    head = app, stored_version(state), kind, timeline.now, timeline.next_timer, timeline.timers
+    state, timeline, metadata = contents
+    timers = timeline.now, timeline.next_timer, timeline.timers
+    head = app, stored_version(state), kind, *timers, people_in(metadata)
     if isinstance(state, SnapshotState):
         file = _File(*head, snapshot=state.snapshot())
     elif fields := _exact_json(state):
@@ -84,9 +89,13 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     if file.next_timer <= max(file.timers, default=0):
         raise BadFile("This file is damaged (`next_timer` is too low).")
+    metadata = {person: msgspec.json.encode(entry) for person, entry in file.people.items()}
+    is_too_large = len(msgspec.msgpack.encode(list(metadata.items()))) > MAX_METADATA_BYTES
+    if is_too_large or not all(person.startswith(PERSON) for person in metadata):
+        raise BadFile("This file is damaged (`people` is too long, or has an invalid id).")
     timeline = Timeline(now=file.now, next_timer=file.next_timer, timers=file.timers)
     try:
-        return Contents(_decode_state(file, empty), timeline)
+        return Contents(_decode_state(file, empty), timeline, metadata)
     except SchemaMismatch as error:
         raise BadFile(f"This file does not fit this version of the page: {error}.") from error
     except Exception as error:  # The app's `restore` may raise anything.
