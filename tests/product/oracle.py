@@ -72,6 +72,7 @@ class Oracle:
         """How often each documented limit has excused a loss."""
         self._facts: dict[str, _Fact] = {}
         self._predecessors: dict[str, str] = {}
+        self._older_links: dict[int, set[int]] = {0: set()}
         self.deletions: set[str] = set()
         """The items that must stay deleted, because nothing has happened that brings them back."""
 
@@ -98,6 +99,10 @@ class Oracle:
         for new, predecessor in self._predecessors.items():
             if predecessor == old and self._facts[new].author == person:
                 self.on_removed(new)
+
+    def on_new_link(self, old: int, new: int) -> None:
+        """Two successors of one link are peers: people may copy items from either to the other."""
+        self._older_links[new] = {old, *self._older_links[old]}
 
     def on_disaster(self) -> None:
         """The keeper has lost data, or somebody has forced a recovery."""
@@ -127,7 +132,7 @@ class Oracle:
             if (fact := self._facts.get(text)) is None:
                 self._check_intended(text)
                 continue
-            if fact.link > link and ":" not in text:
+            if link in self._older_links[fact.link] and ":" not in text:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
             fact.was_saved = True
             if not is_borrowed:

@@ -59,6 +59,8 @@ class Person:
         page = await self.device.look()
         self._story.note_reached(page)
         if (key := self._key_shown()) and not self._is_visiting:
+            if self.key and key not in self._story.keys:
+                self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
             self.key = key
             self._oracle.on_page(self.name, page, self._story.number_of(key))
             self._has_fragile_changes = "Only this tab has them" in page.text_of("message")
@@ -209,8 +211,7 @@ class Person:
 
     async def _replace_link(self, button: str) -> None:
         await self.app()
-        if self.key == self._story.keys[-1]:  # Two successors of one link are two separate lists.
-            await self.press("invite", button, "make-link")
+        await self.press("invite", button, "make-link")
 
     async def do_own(self, _: int) -> None:
         """Open the owner link."""

@@ -17,6 +17,7 @@ FEATURES = {
     "storage": "wipe fill fill+add free",
     "clock": "skew",
     "links": "A.link A.kind own+link own+kind follow old",
+    "forks": "A.link own+offline+wait+wait+force+add+link+add online follow old",
     "copies": "export version view",
     "recovery": "wait+force offline+wait+wait+force+add online remove answer",
     "claims": "add+trust wait+wait+trust",

@@ -12,14 +12,12 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
     """Show the plan."""
     room.set_title(plan.title, (slot.label for slot in plan.slots.values()))
     hint, example = "Who takes what?", "A seat, a tool, a time"
-    title = h.input(
-        value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title"
-    )
+    name = h.input(value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title")
     entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
     form = h.form(entry, h.button("Add"), on_submit=lambda label: room.do.add(randbits(48), label))
     empty = "Name the plan, add what people can take, then invite them."
     return h.main(
-        h.h1((h.span(plan.title, aria_hidden="true"), title) if room.can_write else plan.title),
+        h.h1((h.span(plan.title, aria_hidden="true"), name) if room.can_write else plan.title),
         h.ul((card(room, number, slot) for number, slot in plan.slots.items()), class_="slots"),
         not plan.slots and h.p(empty if room.can_write else "The plan is still empty."),
         room.can_write and form,

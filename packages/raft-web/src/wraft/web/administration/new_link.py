@@ -11,6 +11,9 @@ This is also the only way to change the kind of the data, since the kind is part
 Every step is idempotent and none deletes the device's old copy, so an interrupted initiator resumes
 at its next start. The new key never passes through the old cluster: people receive the new link the
 same way as the first, and can then add the changes that were pending under the old one.
+
+After a forced recovery or a keeper's rollback, two devices can each close their own version of a
+cluster. Their new links are *forks*. A device offers what it has under one when it opens the other.
 """
 
 from __future__ import annotations
@@ -41,7 +44,7 @@ if TYPE_CHECKING:
     from wraft.web.storage.cluster_store import ClusterStore
 
 EARLIER: Final = "link/earlier"
-"""Metadata of the new cluster: the space-separated names of its predecessors."""
+"""Metadata of the new cluster: `name:initiator` for each predecessor, separated by spaces."""
 
 _MAX_EARLIER: Final = 8
 _ATTEMPTS: Final = 5
@@ -74,7 +77,8 @@ class _Notes(Struct):
     is_new: bool = False  # The user has yet to read that this is the new link.
     was_shared: bool = False  # Another device has joined. The configuration forgets absent ones.
     invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
-    is_adopted: bool = False  # A newer link has compared its data with this one's, as it is now.
+    earlier: dict[str, str] = {}  # `EARLIER`, where the other links in this browser can read it
+    adopted_by: set[str] = set()  # the clusters that were compared with this one, as it is now
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
 
 
@@ -105,7 +109,7 @@ class NewLink:
         keepers: KeeperTransport | None,
         keepers_of: Callable[[str], KeeperTransport],
         restart: Callable[[Callable[[], Awaitable[None]]], None],
-        adopt: Callable[[ClusterStore], Awaitable[bool]],
+        adopt: Callable[[ClusterStore, str | None], Awaitable[bool]],
     ) -> None:
         self._document = document
         self._store = store
@@ -117,15 +121,15 @@ class NewLink:
         self._restart = restart
         self._adopt = adopt
         self._notes = store.load(LINK_NOTES, _Notes)
-        if self._notes.is_adopted:
-            self._note(is_adopted=False)
+        if self._notes.adopted_by:
+            self._note(adopted_by=set())
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._initiator: str | None = None
         """The member that has closed this cluster."""
         self._moved_to = store.moved_to
         self._earlier = b""
         self._left_behind: list[ClusterStore] = []
-        """Earlier clusters in which this device has pending changes."""
+        """Earlier clusters and forks in which this device has pending changes."""
         self._next_attempt = 0.0
         self._kind = store.kind
         """The kind that the user has chosen for the new link."""
@@ -200,7 +204,7 @@ class NewLink:
             return is_shown and banner("replaced", text, can_open and open_)
         left_behind = bool(self._left_behind) and banner(
             "left-behind",
-            "This device has changes that it made under the old link. The others lack them.",
+            "This device has changes that it made under another link. The others lack them.",
             button("Add them", "add-left-behind", lambda: self._start("add", self._on_add)),
         )
         offer = (
@@ -351,21 +355,35 @@ class NewLink:
                 self._start("move", self._move)
         if metadata.get(EARLIER, b"") != self._earlier:
             self._earlier = metadata.get(EARLIER, b"")
-            earlier = self._store.others(self._earlier.decode("latin-1").split()[:_MAX_EARLIER])
-            self._presence.identity.inherit(earlier)
-            self._left_behind = [one for one in earlier if self._queue_of(one).items()]
-            self._start("adopt", lambda: self._adopt_all(earlier))
+            pairs = self._earlier.decode("latin-1").split()[:_MAX_EARLIER]
+            self._note(earlier=dict(pair.partition(":")[::2] for pair in pairs))
+            related = self._related()
+            self._presence.identity.inherit(related)
+            self._left_behind = [one for one in related if self._queue_of(one).items()]
+            self._start("adopt", lambda: self._adopt_all(related))
 
-    async def _adopt_all(self, earlier: list[ClusterStore]) -> None:
+    def _related(self) -> list[ClusterStore]:
+        """Return the predecessors that this browser has, newest first, and then the forks."""
+        others, ours = self._store.others(), self._notes.earlier
+        related = [others.pop(name) for name in ours if name in others]
+        for other in others.values():
+            theirs = other.load(LINK_NOTES, _Notes).earlier
+            if theirs.keys() & ours and self._store.name not in theirs:
+                related.append(other)
+        return related
+
+    async def _adopt_all(self, related: list[ClusterStore]) -> None:
         """After a failure, the old link still has its data, and the next start tries again."""
-        for old in earlier:
-            if (notes := old.load(LINK_NOTES, _Notes)).is_adopted:
+        name, earlier = self._store.name, self._notes.earlier
+        for old in related:
+            if (notes := old.load(LINK_NOTES, _Notes)).adopted_by & {name, *earlier}:
                 continue
             with suppress(RaftError):
                 lock = await lock_member(old.app, old.name, old.name)
                 try:
-                    notes.is_adopted = await self._adopt(old)
-                    old.save(LINK_NOTES, notes)
+                    if await self._adopt(old, earlier.get(old.name)):
+                        notes.adopted_by.add(name)
+                        old.save(LINK_NOTES, notes)
                 finally:
                     lock.release()
 
@@ -384,7 +402,8 @@ class NewLink:
     async def _prepare(self, new: ClusterStore) -> None:
         """Write the new cluster's first journal, and the tasks that remain to be done there."""
         node = self._node
-        earlier = [self._store.name.encode(), *self._earlier.split()][:_MAX_EARLIER]
+        own = f"{self._store.name}:{node.node_id}".encode()
+        earlier = [own, *self._earlier.split()][:_MAX_EARLIER]
         metadata = {**self._presence.identity.directory.metadata, EARLIER: b" ".join(earlier)}
         await node.admin.prepare_successor(
             new.open(node.node_id), cluster=new.name, metadata=metadata
@@ -418,7 +437,8 @@ class NewLink:
     async def _take_left_behind(self) -> None:
         for old in self._left_behind:
             await self._move_changes(old, self._store, locked=old)
-            old.move_to(self._store, time.time())
+            if old.name in self._notes.earlier:  # A fork stays usable, as the group may choose it.
+                old.move_to(self._store, time.time())
 
     async def _move_changes(
         self, old: ClusterStore, new: ClusterStore, *, locked: ClusterStore

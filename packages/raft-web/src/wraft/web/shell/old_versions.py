@@ -58,6 +58,10 @@ Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 
 _MESSAGES: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
+    "forked": (
+        "This {noun} also continues under another link, with changes that are missing here. Add "
+        "them only if everybody who has this link may see them."
+    ),
     "corrupt": "This device had another version of this {noun} than the others. You can save it.",
     "cloned": (
         "A copy of this device was used in another place, so it has joined again. It still has its "
@@ -219,19 +223,22 @@ class OldVersions:
                     self._store.area.removeItem(version.item)
         self.draw()
 
-    async def adopt(self, old: ClusterStore) -> bool:
-        """Offer what this device has under an earlier link, and return whether all of it fits.
+    async def adopt(self, old: ClusterStore, closer: str | None) -> bool:
+        """Offer what this device has under a related link, and return whether all of it fits.
 
-        A device that never saw that link close may have changes that its closer lacked.
+        :param closer: the member that continued `old` here, or None if `old` is a fork. A device
+            that never saw this member close it may have changes that the member lacked
         """
-        fits = True
+        fits, is_fork = True, closer is None
         for item in keys_under(old.area, old.item_key(OLD_VERSIONS)):
-            if self._store_version(str(old.area.getItem(item)), item.rpartition("/")[2]):
-                old.area.removeItem(item)
-            else:
+            reason = "forked" if is_fork else item.rpartition("/")[2]
+            if not self._store_version(str(old.area.getItem(item)), reason):
                 fits = False
-        if self._missing and (contents := await old.read_open_state(self._make_state())):
-            fits &= self._store_version(encode_file(old.app, contents, old.kind), "replaced")
+            elif not is_fork:
+                old.area.removeItem(item)
+        if self._missing and (contents := await old.salvage(self._make_state(), closer)):
+            reason = "forked" if is_fork else "replaced"
+            fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
         self._compared_at = 0
         return fits
 

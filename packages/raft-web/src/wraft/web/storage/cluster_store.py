@@ -23,6 +23,7 @@ import msgspec
 from wraft.core import JournalDamaged, Node, StorageError, StorageFull, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.timeline import Contents
+from wraft.core.types import CLOSED
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
 from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
@@ -124,8 +125,8 @@ class ClusterStore:
             await delete_cluster(self.area, self.browser, self.app, self.name)
             raise
 
-    async def read_open_state(self, empty: Any) -> Contents | None:
-        """Replay the journal offline. Return None if there is none, or if the cluster is closed.
+    async def salvage(self, empty: Any, unless_closed_by: str | None) -> Contents | None:
+        """Replay the journal offline. Return None if there is none, or if that member closed it.
 
         The caller must hold the cluster's lock. Raises whatever prevents a member from starting.
         """
@@ -133,7 +134,9 @@ class ClusterStore:
             return None
         storage, transport = self.open(member), MemoryNetwork().transport()
         async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
-            return None if node.status().closed else node.salvage()[0]
+            closer = node.admin.metadata.get(CLOSED)
+            is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
+            return None if is_continued else node.salvage()[0]
 
     def item_key(self, item: str) -> str:
         """Return this cluster's key in local storage for one of the patterns above."""
@@ -171,10 +174,10 @@ class ClusterStore:
         """Return the store of another cluster of this app."""
         return ClusterStore(self.area, self.browser, self.app, key)
 
-    def others(self, names: Iterable[str]) -> list[ClusterStore]:
-        """Return the other clusters with these names that this browser has opened."""
+    def others(self) -> dict[str, ClusterStore]:
+        """Return the other clusters that this browser has opened, by name."""
         known = _bookmarks(self.area, self.app)
-        return [self.with_key(known[one].key) for one in names if one in known.keys() - {self.name}]
+        return {name: self.with_key(one.key) for name, one in known.items() if name != self.name}
 
     @property
     def moved_to(self) -> str:
@@ -192,8 +195,7 @@ class ClusterStore:
 
     def earlier(self) -> list[ClusterStore]:
         """Return the clusters from which this device has moved to this one."""
-        others = self.others(_bookmarks(self.area, self.app))
-        return [one for one in others if one.newest_key() == self.key]
+        return [one for one in self.others().values() if one.newest_key() == self.key]
 
     def move_to(self, new: ClusterStore, now: float, *, hide: bool = False) -> None:
         """Let `new` take this cluster's place. Raises `StorageFull`.
