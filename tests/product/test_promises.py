@@ -1,5 +1,6 @@
 """Whatever people, devices and operators do, nothing saved is lost and no list gets stuck."""
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -37,9 +38,12 @@ BUGS = {
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""
 
 
-def simulate(*arguments: str) -> None:
+def simulate(*arguments: str) -> str:
     command = [sys.executable, "-m", "tests.product", "--jobs", "2", *arguments]
-    assert subprocess.run(command, cwd=ROOT, check=False).returncode == 0
+    result = subprocess.run(command, cwd=ROOT, check=False, stdout=subprocess.PIPE, text=True)
+    print(result.stdout)
+    assert result.returncode == 0
+    return result.stdout
 
 
 def planted_bug(promise: str) -> Mutant:
@@ -48,7 +52,15 @@ def planted_bug(promise: str) -> Mutant:
 
 @pytest.mark.slow
 def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
-    simulate(*(line for line in REGRESSIONS.read_text().splitlines() if line[:1].isalpha()))
+    sections = re.compile(r"^(\w.*)\n((?:[ \d].*\n)*)", re.MULTILINE).findall
+    plans = sections(REGRESSIONS.read_text())
+    logs = dict(sections(simulate(*(plan for plan, _ in plans))))
+    for plan, patterns in plans:
+        log, position = logs[plan], 0
+        for sign, pattern in (line.split(maxsplit=1) for line in patterns.splitlines()):
+            found = re.compile(pattern).search(log, position if sign == "+" else 0)
+            assert bool(found) == (sign == "+"), f"{sign} {pattern} fails for '{plan}'"
+            position = found.end() if found else position
 
 
 @pytest.mark.slow

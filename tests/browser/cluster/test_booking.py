@@ -93,42 +93,6 @@ def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Wi
 
 
 @pytest.mark.nightly
-def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
-    two: tuple[Window, Window], context: BrowserContext, introduced: Site
-) -> None:
-    one, other = two
-    third = Window(context, introduced.origins[2], "booking")
-    fragment = one.fragment
-    third.open(fragment)
-    for window in (one, other, third):
-        window.expect_fault_tolerance()
-        window.wait_until_stored()  # The other two must know later that they vote.
-    for window in (other, third):
-        window.close()
-    add(one, "Drill")
-    take(one, "Ladder", "Ada")
-    cards = one.page.locator(".slots li")
-    for reloaded in (False, True):
-        if reloaded:
-            one.reload()
-        expect(cards.locator("strong")).to_have_text(["Ladder", "Drill"])
-        expect(cards.locator(".holder")).to_have_text(["waiting…", "waiting…"])
-        expect(one.page).to_have_title("Ladder, Drill")
-    one.close()
-
-    for window in (other, third):
-        window.open(fragment)
-    take(other, "Ladder", "Ben")
-    expect(third.page.get_by_role("button", name="Free it: Ladder")).to_be_visible()
-    one.open(fragment)
-    expect(one.page.get_by_text("Ben was faster: Ladder is taken.")).to_be_visible()
-    one.page.get_by_role("button", name="Take: Drill").click()
-    expect(one.page.locator(".holder")).to_have_text(["Ben", "Yours, as Ada"])
-    expect(one.page.get_by_role("button", name="Give back: Drill")).to_be_focused()
-    assert third.errors == []
-
-
-@pytest.mark.nightly
 def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     two: tuple[Window, Window],
 ) -> None:

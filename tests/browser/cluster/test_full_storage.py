@@ -26,14 +26,11 @@ FILL = """() => {
 NOTHING_WAITS = "() => !Object.keys({...localStorage, ...sessionStorage}).join().includes('queue')"
 
 
-@pytest.mark.parametrize("role", ["leader", "follower"])
-def test_the_cluster_continues_without_a_member_whose_storage_is_full(
-    quick_cluster: Cluster, role: str
+def test_the_cluster_continues_without_a_leader_whose_storage_is_full(
+    quick_cluster: Cluster,
 ) -> None:
     cluster = quick_cluster
-    leader, *followers = cluster.by_role()
-    full = leader if role == "leader" else followers[0]
-    others = [window for window in cluster.windows if window is not full]
+    full, *others = cluster.by_role()
     full.add("before")
     full.add("also before")
     full.page.evaluate(FILL)

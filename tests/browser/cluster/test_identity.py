@@ -36,7 +36,7 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
     make_world: MakeWorld,  # noqa: F811  (the fixture)
     tmp_path: Path,
 ) -> None:
-    world = make_world(app="booking")
+    world = make_world(app="booking", default_kind=True)
     ola, ada, tablet, laptop, _ = world.phones
     world.open(ola)
     for label in "Ladder", "Drill", "Saw":
@@ -102,6 +102,7 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     world.open(ann).add("Milk")
     world.share(ann)
     ann.by_id("invite").click()
+    expect(ann.by_id("new-link")).to_be_in_viewport(ratio=1)
     ann.by_id("for-owners").click()
     link = ann.by_id("owner-link").input_value()
     ann.by_id("owner-link").scroll_into_view_if_needed()

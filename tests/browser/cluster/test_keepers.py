@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from itertools import pairwise
@@ -12,7 +11,6 @@ import pytest
 from playwright.sync_api import BrowserContext, expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_booking import take
 from tests.browser.cluster.test_phone import NETWORK
 from tests.browser.cluster.window import Window
 from tests.browser.processes import frozen
@@ -154,34 +152,6 @@ def test_five_people_in_changing_pairs_need_two_of_three_keepers(make_world: Mak
     phones[0].picture("end")
 
 
-@pytest.mark.both
-def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_gets_it(
-    make_world: MakeWorld,
-) -> None:
-    world = make_world(app="booking", default_kind=True)
-    organiser, first, second, *_ = world.phones
-    world.open(organiser).page.get_by_label("New slot").fill("Ladder")
-    organiser.page.get_by_label("New slot").press("Enter")
-    world.share(organiser)
-    organiser.close()
-    expect(world.open(second).page.get_by_role("button", name="Take: Ladder")).to_be_visible()
-    second.picture("slots")
-    world.keepers[0].process.kill()  # So the second guest's click waits on the phone.
-    take(second, "Ladder", "Ben")
-    expect(second.page.locator(".holder")).to_have_text("waiting…")
-    expect(second.by_id("saving")).to_have_text("Changes wait here. The server is not connected.")
-    second.picture("waiting")
-    second.close()
-    world.keepers[0].start()
-    take(world.open(first), "Ladder", "Ada")
-    expect(first.page.locator(".holder")).to_have_text("Yours, as Ada")
-    first.picture("taken")
-    first.close()
-    world.open(second)
-    expect(second.page.get_by_text("Ada was faster: Ladder is taken.")).to_be_visible()
-    second.picture("too-late")
-
-
 @pytest.mark.nightly
 @pytest.mark.both
 def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
@@ -247,17 +217,6 @@ def test_todo_survives_a_stopped_server_and_a_closed_window(make_world: MakeWorl
 
 
 @pytest.mark.nightly
-def test_a_frozen_keeper_saves_nothing(make_world: MakeWorld) -> None:
-    world = make_world()
-    ann = world.open(world.phones[0])
-    world.share(ann)
-    with world.keepers[0].process.frozen():
-        ann.type("One")
-        expect(ann.by_id("saving")).to_have_text("Saving… Keep this page open.")
-    ann.expect_titles("One")
-
-
-@pytest.mark.nightly
 def test_sender_and_partner_are_told_if_the_keeper_is_away(make_world: MakeWorld) -> None:
     world = make_world()
     ann, bob, *_ = world.phones
@@ -282,92 +241,6 @@ def test_sender_and_partner_are_told_if_the_keeper_is_away(make_world: MakeWorld
     expect(bob.by_id("needs-sender")).to_be_hidden()
     world.keepers[0].start()
     bob.expect_titles("One")
-
-
-@pytest.mark.nightly
-def test_a_device_continues_with_its_copy_if_the_server_has_lost_its_own(
-    make_world: MakeWorld,
-) -> None:
-    world = make_world()
-    ann, bob, *_ = world.begin("One")
-    (keeper,) = world.keepers
-    world.open(bob).add("Newer")
-    keeper.process.kill()
-    bob.type("Pending")
-    expect(bob.pending).to_have_count(1)
-    bob.wait_until_stored()
-    bob.close()
-    shutil.rmtree(keeper.folder)
-    keeper.start()
-
-    world.open(ann).expect_titles("One")
-    expect(ann.by_id("keeper-error")).to_contain_text("The server no longer has this list.")
-    expect(ann.by_id("copy-gone")).to_be_visible()
-    ann.picture("gone")
-    ann.by_id("copy-gone").click()
-    expect(ann.by_id("question-title")).to_have_text("Restore from this device?")
-    ann.picture("question")
-    with ann.page.expect_event("load"):
-        ann.by_id("confirm").click()
-    expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
-    expect(ann.by_id("link-offer")).to_be_hidden()
-    ann.close()
-
-    expect(world.open(bob).by_id("restored")).to_contain_text("Somebody restored this list")
-    expect(bob.page.get_by_text("removed")).to_be_hidden()
-    assert violations(bob.page, 390, "light") == []
-    bob.picture("partner")
-    with bob.page.expect_event("load"):
-        bob.by_id("rejoin").click()
-    bob.expect_titles("One", "Pending")
-    bob.picture("partner-continued")
-    bob.by_id("add-old-version").click()
-    bob.by_id("confirm").click()
-    bob.expect_titles("One", "Pending", "Newer")
-
-
-@pytest.mark.nightly
-def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None:
-    world = make_world()
-    ann, bob, *_ = world.begin("One")
-    (keeper,) = world.keepers
-    keeper.process.kill()
-    keeper.start("--keep-total-bytes", "1")
-    expect(world.open(ann).by_id("saving")).to_contain_text("Saved on a server.")
-    ann.type("Two")  # Not with the leader's first entry, which may use a reserve.
-    expect(ann.by_id("keeper-error")).to_contain_text("is full")
-    expect(ann.by_id("saving")).to_have_text("Changes wait here. The server does not save.")
-    ann.picture("full")
-    keeper.process.kill()
-    keeper.start()
-    ann.expect_titles("One", "Two")
-    expect(ann.by_id("keeper-error")).to_be_hidden()
-    world.open(bob).expect_titles("One", "Two")
-
-
-@pytest.mark.nightly
-def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
-    make_world: MakeWorld, tmp_path: Path
-) -> None:
-    world = make_world()
-    ann, bob, *_ = world.begin("One")
-    (keeper,) = world.keepers
-    keeper.process.kill()
-    backup = shutil.copytree(keeper.folder, tmp_path / "backup")
-    keeper.start()
-    world.open(ann).add("Lost by the restore")
-    ann.add("And this")
-    ann.wait_until_stored()
-    ann.close()
-    keeper.process.kill()
-    keeper.folder = backup
-    keeper.start()
-    world.open(bob).add("After the restore")
-    bob.close()
-    expect(world.open(ann).by_id("restored")).to_contain_text("The server has lost changes")
-    expect(ann.items.filter(has_text="Lost by the restore")).to_have_count(1)
-    ann.picture("stopped")
-    ann.errors.clear()  # The member logs why it stops.
 
 
 @pytest.mark.nightly

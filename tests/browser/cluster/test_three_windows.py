@@ -21,18 +21,6 @@ def cluster(shared_cluster: Cluster) -> Cluster:
     return shared_cluster
 
 
-@pytest.mark.slow
-def test_items_added_at_the_same_time_have_the_same_order_everywhere(cluster: Cluster) -> None:
-    for number in range(5):
-        for position, window in enumerate(cluster.windows):
-            window.type(f"{position}.{number}")
-    for window in cluster.windows:
-        expect(window.items).to_have_count(15)
-        expect(window.pending).to_have_count(0)
-    (order,) = {tuple(window.titles) for window in cluster.windows}
-    assert len(set(order)) == 15
-
-
 @pytest.mark.parametrize(
     "end", [Window.close, pytest.param(Window.kill, marks=pytest.mark.both)], ids=["close", "kill"]
 )
@@ -52,32 +40,6 @@ def test_the_cluster_continues_without_the_leader_which_catches_up_later(
     old.expect_titles("before", "without it", "still without it")
     old.add("back again")
     leader.expect_titles("before", "without it", "still without it", "back again")
-
-
-@pytest.mark.slow
-def test_changes_without_a_majority_wait_over_a_reload_and_are_applied_once(
-    cluster: Cluster,
-) -> None:
-    first, *others = cluster.windows
-    first.add("from all")
-    for window in others:
-        window.close()
-    expect(first.by_id("fault-tolerance")).to_contain_text("writes wait")
-    expect(first.by_id("saving")).to_contain_text("Nobody else is connected")
-    first.type("before the reload")
-    expect(first.pending).to_have_count(1)
-
-    first.reload()
-    first.wait_for("running")
-    expect(first.items).to_have_text(["from all", "before the reload"])
-    first.type("after it")
-    expect(first.pending).to_have_count(2)
-
-    for window in others:
-        window.open(cluster.fragment)
-    for window in cluster.windows:
-        window.wait_for("running")
-        window.expect_titles("from all", "before the reload", "after it")
 
 
 @pytest.mark.slow

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-import shutil
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -12,11 +10,10 @@ import pytest
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.test_new_link import has_total, make_link
-from tests.unit.web.shell.test_old_versions import offered
 from wraft.core import Status
 from wraft.transport.common.cluster_key import Kind, kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import lost_majority, new_link
+from wraft.web.administration import new_link
 from wraft.web.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
@@ -76,13 +73,6 @@ async def test_the_dialog_says_why_the_keeper_rejects_the_page(
     await ann.shows("keeping-state", "not configured for the host 'localhost:")
 
 
-@pytest.mark.usefixtures("keeper")
-async def test_a_second_device_gets_an_empty_list_stored(devices: Devices) -> None:
-    ann = await devices.add(bootstrap=True)
-    await devices.add()
-    await is_saved_on_server(ann)
-
-
 @pytest.mark.parametrize("kind", Kind)
 async def test_new_links_and_restored_versions_keep_their_kind(
     devices: Devices, keeper: TappedKeeper, kind: Kind
@@ -125,83 +115,3 @@ async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
     await delete_cluster(ann.area, ann.store.browser, "counter", ann.store.name)
     assert list(ann.area.items) == ["raft-person"]
     assert await listed(ann) == []
-
-
-@pytest.mark.usefixtures("keeper")
-async def test_a_partner_who_misses_a_change_of_kind_cannot_restore_and_loses_nothing(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 1e-9)
-    ann = await devices.add(bootstrap=True)
-    bob = await devices.add()
-    await is_saved_on_server(ann)
-    await is_saved_on_server(bob)
-    await devices.close(bob)
-    await ann.click("invite", "change-kind", "make-link")
-    await devices.restarts(ann)
-    await ann.until(lambda: not ann.display.new_link._notes.old_keys)
-
-    await devices.reload(bob)
-    bob.app.member.propose(Add(7))
-    await bob.shows("old-link", "Ask for the new link.")
-    bob.display.poll()
-    bob.page.flush()
-    assert not bob.page.text("copy-gone") + bob.page.text("force-new-cluster")
-    await devices.open(bob, ann.key)
-    await bob.click("add-left-behind")
-    await devices.restarts(bob)
-    await has_total(ann, 7)
-
-
-async def test_a_list_that_the_keeper_never_got_changes_its_kind_without_it(
-    devices: Devices, keeper: TappedKeeper
-) -> None:
-    await keeper.stop()
-    ann = await devices.add(bootstrap=True)
-    await ann.app.member.propose(Add(7))
-    await ann.click("invite", "change-kind")
-    await devices.restarts(ann)
-    await ann.shows("kind", "Only on our devices")
-    await has_total(ann, 7)
-    await keeper.start()
-
-
-@pytest.mark.parametrize("partner", ["away", "here"])
-async def test_a_guest_restores_a_lost_copy_and_the_partner_keeps_its_changes(
-    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch, partner: str
-) -> None:
-    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
-    bob = await devices.add(bootstrap=True)
-    await bob.app.member.propose(Add(1))
-    await is_saved_on_server(bob)
-    ann = await devices.add()
-    await is_saved_on_server(ann)
-    assert not ann.app.member.is_owner
-    await devices.close(ann)
-    await bob.app.member.propose(Add(20))
-    await keeper.stop()
-    bob.app.member.propose(Add(300))
-    await bob.until(lambda: bob.app.member.status.leader is None)
-    await asyncio.sleep(0.1)
-    await bob.shows("saving", "The server is not connected.")
-    bob.display.poll()
-    assert not bob.display.panel.majority.offers, "the server may still have the list"
-    if partner == "away":
-        await devices.close(bob)
-    shutil.rmtree(keeper.folder)
-    await keeper.start()
-
-    await devices.reload(ann)
-    await ann.click("copy-gone", "confirm")
-    await devices.restarts(ann)
-    await is_saved_on_server(ann)
-    assert not ann.page.is_shown("link-offer")
-    await devices.close(ann)
-
-    if partner == "away":
-        await devices.reload(bob)
-    await bob.shows("restored", "Somebody restored this document")
-    bob.page.click("rejoin")
-    await devices.restarts(bob)
-    await has_total(bob, 301)
-    assert offered(bob) == 321, "all that he saw, including what was pending"

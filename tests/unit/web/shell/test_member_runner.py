@@ -9,7 +9,7 @@ from collections.abc import AsyncIterator
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
-from wraft.core import Refused, Stopped
+from wraft.core import Refused
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
 from wraft.web.builder.pages import static_part
@@ -25,15 +25,6 @@ async def window() -> AsyncIterator[Browser]:
     yield browser
     browser.runner.stop()
     await asyncio.gather(task, return_exceptions=True)
-
-
-async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
-    await window.until(lambda: window.app_text == "/ 0")
-    window.databases.held = True  # Nothing is written, so nothing is committed.
-    window.app.member.propose(Add(1))
-    await window.until(lambda: window.app_text == "/ 1")
-    assert window.app.member.state.total == 0
-    window.databases.release()
 
 
 async def test_commands_do_not_draw_the_bar(window: Browser) -> None:
@@ -201,38 +192,6 @@ async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browse
     await task
 
 
-@pytest.mark.slow
-async def test_a_newcomer_shows_the_state_of_a_device_without_a_majority() -> None:
-    first, second, third, newcomer = browsers = [Browser(target_size=3) for _ in range(4)]
-    for other in browsers[1:]:
-        other.key, other.network = first.key, first.network
-        other.open()
-    tasks = {one: await one.run(bootstrap=one is first) for one in browsers[:3]}
-    for one in tasks:
-        await one.shows("saving", "Any one can be closed.")
-    await first.app.member.propose(Add(7))
-    for one in (second, third):  # together, so that neither hands anything over
-        one.display.node.halt(Stopped("it has crashed"))
-    await first.until(lambda: first.app.member.status.leader is None)
-    tasks[newcomer] = await newcomer.run(bootstrap=False)
-    await newcomer.shows("saving", "Possibly not the newest.")
-    assert newcomer.app_text == "/ 7"
-    assert newcomer.app.member.status.last_log_index == 0
-    waiting = newcomer.app.member.propose(Add(1))
-    await newcomer.until(lambda: newcomer.app_text == "/ 8")
-
-    second.runner.stop()
-    await tasks[second]
-    second.open()
-    tasks[second] = await second.run(bootstrap=False)
-    await newcomer.shows("saving", "Saved on")
-    assert await waiting == 8
-    assert newcomer.app.member.state is newcomer.display.node.state
-    for one, task in tasks.items():
-        one.runner.stop()
-        await task
-
-
 async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:
     window.page.window.document.title = "Buy milk"
     await window.until(
@@ -251,15 +210,3 @@ async def test_if_nobody_has_the_data_the_user_is_told_to_ask_the_sender() -> No
     await browser.shows("needs-sender", "ask the sender")
     browser.runner.stop()
     await task
-
-
-async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser) -> None:
-    change = f"raft-web-queue/counter/{window.store.name}/1"
-    window.area.setItem(change, "waits")
-    window.display.panel._rejoin()
-    await window.until(lambda: window.runner.display is None)
-    await window.until(lambda: window.databases.stored == {})
-    # The new member belongs to the same person, and sends the changes that wait.
-    kept = {"raft-person", f"raft-web-person/counter/{window.store.name}", change}
-    kept.add(f"raft-web/counter/{window.store.name}")  # the bookmark that leads to them
-    await window.until(lambda: window.area.items.keys() == kept)

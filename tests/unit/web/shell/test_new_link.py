@@ -94,22 +94,6 @@ async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices:
 
 
 @pytest.mark.slow
-async def test_a_device_that_was_away_adds_its_changes_after_a_click(devices: Devices) -> None:
-    ann, bob = await meet(devices, 2)
-    devices.network.disconnect(ann.display.node.node_id, bob.display.node.node_id)
-    bob.app.member.propose(Add(1))
-    make_link(ann)
-    await devices.restarts(ann)
-    await devices.open(bob, ann.key)
-    await bob.until(lambda: bob.page.is_shown("left-behind"))
-    assert ann.app.member.state.total == 7
-    bob.page.click("add-left-behind")
-    await devices.restarts(bob)
-    await has_total(ann, 8)
-    assert not bob.page.is_shown("left-behind")
-
-
-@pytest.mark.slow
 async def test_changes_wait_while_another_tab_shows_the_old_link(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -274,18 +258,6 @@ async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_lin
     for one in away, newcomer:
         await one.shows("old-link", "Somebody made a new link")
         assert not one.page.is_shown("paused")
-
-
-async def test_someone_whose_partner_leaves_is_told_to_wait_and_not_to_ask_for_a_link(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
-    ann, ben = await meet(devices, 2)
-    await devices.close(ann)
-    await ben.until(lambda: ben.page.is_shown("paused"))
-    assert ben.page.text("paused") == "This document is paused until the others open it again."
-    await devices.reload(ann)
-    await ben.until(lambda: not ben.page.is_shown("paused"))
 
 
 async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_away(

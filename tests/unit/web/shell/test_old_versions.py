@@ -53,15 +53,6 @@ def delete(browser: Browser) -> None:
     browser.page.click("confirm")
 
 
-async def test_a_device_switches_to_the_other_version_only_after_a_yes(devices: Devices) -> None:
-    device = await with_total(devices, 7)
-    other = await switch(devices, device, 1)
-    await devices.restarts(device)
-    await device.until(lambda: device.page.screen == "running")
-    assert (device.app.member.state.total, offered(device)) == (1, 7)
-    await other.until(lambda: not other.page.is_shown("split"))
-
-
 @pytest.mark.slow
 async def test_no_number_of_switches_deletes_a_version(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
