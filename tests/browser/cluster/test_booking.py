@@ -102,6 +102,7 @@ def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     guest.page.keyboard.press("Tab")
     guest.page.get_by_role("button", name="Take: Ladder").focus()
     expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_visible()
+    expect(guest.page).to_have_title("Ladder, Drill")
     organiser.page.get_by_role("button", name="Remove: Ladder").click()
     organiser.by_id("confirm").click()
     expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_focused()

@@ -98,9 +98,7 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
     visit: Visit[Plan],
 ) -> None:
     visit.open("Ada").click("Take: Drill")
-    other = Plan(
-        "Shed", {1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill", "b", "Bo"), 3: Slot("Saw")}
-    )
+    other = Plan("Hut", {1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill", "b", "Bo"), 3: Slot("Saw")})
     for _, command in list(missing_items(visit.state, other)):
         if command is not None:
             visit.replica.propose(command)

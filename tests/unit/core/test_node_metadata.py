@@ -11,13 +11,13 @@ from msgspec.structs import replace
 from tests.unit.core.changes import settled
 from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
 from tests.waiting import eventually
-from wraft.core.consensus.configuration import MAX_METADATA_BYTES
 from wraft.core.consensus.effects import OperationRequested, Received
 from wraft.core.driver.audit import Audit
 from wraft.core.errors import InvalidConfig, OperationRefused
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
+from wraft.core.types import MAX_METADATA_BYTES
 from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
 
 CONFIG = replace(QUICK, trailing_entries=1)

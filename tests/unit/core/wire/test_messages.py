@@ -85,7 +85,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     ),
     (LogSurvey(), [17]),
     (StateRequest(7, 3, 16), [40, 7, 3, 16]),
-    (StateChunk(7, 9, 1, 17, 16, b"x"), [41, 7, 9, 1, 17, 16, b"x"]),
+    (StateChunk(7, 9, 1, 17, 16, b"x"), [41, 7, 9, 1, 17, 16, b"x", []]),
     (DigestRequest(3, 2, 9), [42, 3, 2, 9, False]),
     (DigestReply(3, 2, b"l", b"d", 7, warns=False), [43, 3, 2, b"l", b"d", 7, False, False]),
     (DigestVerdict(3, 2, ("a", "b"), ("c",), 7), [44, 3, 2, ["a", "b"], ["c"], 7, []]),

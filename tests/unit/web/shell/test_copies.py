@@ -104,14 +104,15 @@ async def test_a_copy_keeps_its_timers_and_never_reuses_their_ids(
     assert await total_later(copy) == 20
 
 
-@pytest.mark.parametrize("route", [file, set_aside, daily_version])
+@pytest.mark.parametrize("route", [file, set_aside, borrowed, daily_version])
 async def test_a_copy_keeps_the_names_and_the_owners(
     devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
 ) -> None:
     await ann.display.node.admin.set_metadata({"person:b": b'["Ben",1,true]', "person:c": b"?"})
+    creator = ann.display.room.me.id
     room = (await route(devices, ann)).display.room
     assert room.name_of("person:b") == "Ben"
-    assert room.presence.identity.directory.owners == {room.me.id, "person:b"}
+    assert room.presence.identity.directory.owners == {creator, "person:b"}
 
 
 @pytest.mark.parametrize("route", [file, set_aside])

@@ -361,7 +361,7 @@ class Admin:
 
         This needs neither a leader nor a majority, and works before this member has joined a
         cluster. The copy contains only committed commands, but **may lack the newest**. Returns the
-        index of its last entry (0 if the peer has no state to send), and ``into`` with its timers.
+        index of its last entry (0 if the peer has no state to send), and ``into`` as ``Contents``.
 
         :param into: a new, empty state that no node uses
         :param newer_than: the peer sends its state only if it has applied entries after this one
@@ -393,7 +393,7 @@ class Admin:
             raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
         if copy.index:
             machine.restore(copy.data, copy.state_version)
-        return copy.index, Contents(into, machine.timeline)
+        return copy.index, Contents(into, machine.timeline, dict(copy.metadata))
 
     async def _change(
         self, change: MembersChange, seconds: float | None, expected_index: Index = 0

@@ -19,6 +19,9 @@ MAX_NAME: Final = 128
 Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
 """An id or a name in a message, which the receiver may store or forward."""
 
+MAX_METADATA_BYTES: Final = 96 * 1024
+"""The maximum encoded size of the metadata, in addition to ``MAX_CONFIGURATION_BYTES``."""
+
 CLOSED: Final = "link"
 """The name of the metadata that closes a cluster: no command follows it (``Status.closed``)."""
 

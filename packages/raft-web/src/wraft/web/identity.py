@@ -11,7 +11,6 @@ import secrets
 import unicodedata
 from binascii import crc32
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -19,13 +18,11 @@ from msgspec.structs import asdict, replace
 
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.storage.cluster_store import IDENTITY
+from wraft.web.storage.people import PERSON, Listing, people_in
 
 if TYPE_CHECKING:
     from wraft.storage.localstorage import Area
     from wraft.web.storage.cluster_store import ClusterStore
-
-PERSON: Final = "person:"
-"""The prefix of a person's id, which is also the name of their entry in the metadata."""
 
 MAX_LISTED: Final = 200
 """The maximum number of people listed. Every membership change repeats the whole list."""
@@ -131,27 +128,6 @@ def save_profile(area: Area, profile: Profile) -> None:
 
 
 # --- the people of one cluster --------------------------------------------------------------------
-
-
-class Listing(msgspec.Struct, frozen=True, array_like=True):
-    """A person in the metadata."""
-
-    name: str  # "" if they have not chosen one
-    colour: int
-    is_owner: bool
-
-
-_decode_listing: Final = JsonDecoder(Listing).decode
-
-
-def people_in(metadata: Mapping[str, bytes]) -> dict[str, Listing]:
-    """Return the people that a cluster's metadata lists, by id."""
-    people = {}
-    for key, value in metadata.items():
-        if key.startswith(PERSON):
-            with suppress(msgspec.DecodeError):  # Any member can set metadata.
-                people[key] = _decode_listing(value)
-    return people
 
 
 class Directory:

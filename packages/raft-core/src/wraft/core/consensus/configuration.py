@@ -21,9 +21,6 @@ from wraft.core.wire.decoding import MsgpackDecoder
 MAX_CONFIGURATION_BYTES: Final = 32 * 1024
 """Clients cannot add members beyond this encoded size, because the entry must fit in a message."""
 
-MAX_METADATA_BYTES: Final = 96 * 1024
-"""The maximum encoded size of the metadata, in addition to ``MAX_CONFIGURATION_BYTES``."""
-
 MAX_TOMBSTONES: Final = 64
 """How many of the newest tombstones are kept. Those of the last change are always kept.
 

@@ -21,7 +21,6 @@ from msgspec.structs import replace
 from wraft.core.config import MAX_PENDING, MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.configuration import (
     MAX_CONFIGURATION_BYTES,
-    MAX_METADATA_BYTES,
     encoded_size,
 )
 from wraft.core.consensus.effects import (
@@ -81,7 +80,17 @@ from wraft.core.errors import (
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Entry, Index, NodeId, RequestId, Role, Term, WriteId, name_of
+from wraft.core.types import (
+    MAX_METADATA_BYTES,
+    Entry,
+    Index,
+    NodeId,
+    RequestId,
+    Role,
+    Term,
+    WriteId,
+    name_of,
+)
 from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import (
     OVERLOADED,

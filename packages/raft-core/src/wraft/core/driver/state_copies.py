@@ -11,18 +11,22 @@ import logging
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from math import inf
-from typing import Any
+from typing import Any, Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core.config import MAX_PROPOSAL_BYTES
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.timer_queue import Timed
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, NodeId
+from wraft.core.types import MAX_METADATA_BYTES, Index, NodeId
 from wraft.core.wire.messages import StateChunk, StateRequest
 
 _log = logging.getLogger("wraft.core")
+
+_MAX_CHUNK_BYTES: Final = MAX_PROPOSAL_BYTES - MAX_METADATA_BYTES
+"""With the metadata, a chunk must still fit in a message of any transport."""
 
 
 class _Fetch(Struct):
@@ -135,11 +139,12 @@ class StateCopies(Timed):
             if request.offset:
                 return  # A new copy would not match the chunks that the peer already has.
             whole = self._sending[peer] = self._make_copy(request)
-        end = request.offset + self._raft.config.snapshot_chunk_bytes
+        end = request.offset + min(self._raft.config.snapshot_chunk_bytes, _MAX_CHUNK_BYTES)
         if end >= whole.size:
             del self._sending[peer]
         data = whole.data[request.offset : end]
-        self._transmit(peer, replace(whole, offset=request.offset, data=data))
+        metadata = () if request.offset else whole.metadata
+        self._transmit(peer, replace(whole, offset=request.offset, data=data, metadata=metadata))
 
     def _make_copy(self, request: StateRequest) -> StateChunk:
         index, machine = self._raft.applied_index, self._machine
@@ -150,5 +155,8 @@ class StateCopies(Timed):
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
                 _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
-                return StateChunk(request.request, index, machine.version, len(data), 0, data)
+                then = next(one for at, one in reversed(self._raft.configurations) if at <= index)
+                return StateChunk(
+                    request.request, index, machine.version, len(data), 0, data, then.metadata
+                )
         return StateChunk(request.request, 0, 0, 0, 0, b"")

@@ -468,6 +468,8 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
     size: Count
     offset: Count
     data: bytes
+    metadata: tuple[tuple[Name, bytes], ...] = ()
+    """The cluster's metadata at ``index``. Only the first chunk has it."""
 
 
 # --- digests of the state (``driver.corruption``) -------------------------------------------------

@@ -20,7 +20,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
@@ -355,12 +355,16 @@ class NewLink:
                 self._start("move", self._move)
         if metadata.get(EARLIER, b"") != self._earlier:
             self._earlier = metadata.get(EARLIER, b"")
-            pairs = self._earlier.decode("latin-1").split()[:_MAX_EARLIER]
-            self._note(earlier=dict(pair.partition(":")[::2] for pair in pairs))
+            self.note_predecessors(metadata)
             related = self._related()
             self._presence.identity.inherit(related)
             self._left_behind = [one for one in related if self._queue_of(one).items()]
             self._start("adopt", lambda: self._adopt_all(related))
+
+    def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
+        """Let forks find this cluster's changes. Call this before the user can make any."""
+        pairs = metadata.get(EARLIER, b"").decode("latin-1").split()[:_MAX_EARLIER]
+        self._note(earlier=dict(pair.partition(":")[::2] for pair in pairs))
 
     def _related(self) -> list[ClusterStore]:
         """Return the predecessors that this browser has, newest first, and then the forks."""

@@ -139,6 +139,7 @@ class MemberDisplay:
     def _borrow(self, contents: Contents) -> None:
         if self._borrowed is not None:
             self.room.borrowed = contents
+            self.new_link.note_predecessors(contents.metadata)
             self._choose_screen()
 
     def _check_newcomer(self) -> None:

@@ -17,14 +17,13 @@ from typing import Annotated, Any, Final
 import msgspec
 
 from wraft.core import SnapshotState
-from wraft.core.consensus.configuration import MAX_METADATA_BYTES
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import SchemaMismatch, StateDecoder
 from wraft.core.state_machine.timeline import Contents, Timeline, Timer
-from wraft.core.types import Name
+from wraft.core.types import MAX_METADATA_BYTES, Name
 from wraft.transport.common.cluster_key import Kind
 from wraft.transport.common.decoding import Count, JsonDecoder
-from wraft.web.identity import PERSON, Listing, people_in
+from wraft.web.storage.people import PERSON, Listing, people_in
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
 """Twice the default state quota. A larger file, such as a video, could crash the page."""

@@ -14,7 +14,6 @@ from wraft.core.consensus import transfer
 from wraft.core.consensus.configuration import (
     MAX_CHOSEN,
     MAX_CONFIGURATION_BYTES,
-    MAX_METADATA_BYTES,
     Configuration,
     encode_configuration,
     encoded_size,
@@ -25,7 +24,7 @@ from wraft.core.consensus.membership.automatic import next_configuration, next_l
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
 from wraft.core.consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
-from wraft.core.types import CONFIGURATION, Entry, NodeId, is_keeper
+from wraft.core.types import CONFIGURATION, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
 from wraft.core.wire.messages import (
     DONE,
     REFUSED,
