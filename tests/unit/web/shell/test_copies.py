@@ -16,7 +16,7 @@ from wraft.transport.common.cluster_key import new_key
 from wraft.web.page.urls import parse_fragment
 from wraft.web.storage.data_file import decode_file
 
-SET, DELAY = Add(0), 3600
+SET, FATAL, DELAY = Add(0), Add(666), 3600
 
 
 class Alarms(Counter):
@@ -24,6 +24,9 @@ class Alarms(Counter):
         """`SET` adds 10 later and returns the timer's id. The negated id cancels it."""
         if command == SET:
             return context.call_at(context.now + DELAY, Add, 10)
+        if command == FATAL:
+            self.total = -1
+            raise RecursionError
         if command.amount < 0:
             context.cancel(-command.amount)
             return 0
@@ -124,6 +127,8 @@ async def test_a_copy_has_each_change_once_even_if_it_is_not_known_to_be_committ
     for amount in 20, 300:  # The first is also in the log, and the second waits for it.
         ann.app.member.propose(Add(amount))
         await asyncio.sleep(0.01)
+    ann.display.node.submit(FATAL, lambda _: None)
+    await asyncio.sleep(0.01)
     ann.display.node.halt(Stopped("it has crashed"))
     ann.databases.release()
     assert ann.app.member.state.total == 0
