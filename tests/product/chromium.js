@@ -37,7 +37,7 @@
   function wrap(owner, name, wrapper) {
     const original = owner[name];
     owner[name] = function (...args) {
-      return wrapper(() => original.apply(this, args), this);
+      return wrapper(() => original.apply(this, args), this, ...args);
     };
   }
   function unlessFull(write, storage) {
@@ -45,6 +45,27 @@
     throw new DOMException("The quota has been exceeded.", "QuotaExceededError");
   }
   wrap(RTCPeerConnection.prototype, "createDataChannel", (create) => impair(create()));
+
+  // The undo log is in localStorage itself, so that it is complete however the page ends.
+  const [realTime, store] = [Date.now, Storage.prototype.setItem];
+  const undoLog = () => JSON.parse(localStorage.getItem("undo") ?? "[]");
+  const newerThan = (time) => undoLog().filter(([when]) => when > time);
+  function undoably(write, storage, key) {
+    if (storage === localStorage) {
+      const log = [[realTime(), key, storage.getItem(key)], ...newerThan(realTime() - 60_000)];
+      store.call(storage, "undo", JSON.stringify(log));
+    }
+    return write();
+  }
+  window.rollBack = (time) => {
+    for (const [, key, old] of newerThan(time)) {
+      if (old === null) delete localStorage[key];
+      else localStorage[key] = old;
+    }
+    delete localStorage.undo;
+  };
+  for (const name of ["setItem", "removeItem"]) wrap(Storage.prototype, name, undoably);
+
   wrap(Storage.prototype, "setItem", unlessFull);
   for (const name of ["add", "put"]) wrap(IDBObjectStore.prototype, name, unlessFull);
   wrap(Date, "now", (now) => now() + 1000 * (faults.clockError ?? 0));

@@ -6,6 +6,7 @@ import asyncio
 import json
 import sys
 import tempfile
+import time
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -56,8 +57,12 @@ class ChromiumDevice:
 
     async def look(self) -> Element:
         """Wait until Python runs. Plans do not cover what a page does before that."""
-        shown = await self._pages[-1].wait_for_function(_LOOK, polling=100, timeout=TIMEOUT)
-        return _element(*json.loads(await shown.json_value()))
+        async with asyncio.timeout(TIMEOUT / 1000):
+            while True:  # `wait_for_function` needs several round trips, and a script in each page.
+                with suppress(Error):  # It is reloading.
+                    if shown := await self._pages[-1].evaluate(_LOOK):
+                        return _element(*json.loads(shown))
+                await asyncio.sleep(0.2)
 
     async def open(self, address: str) -> None:
         if self._context is None:
@@ -76,6 +81,15 @@ class ChromiumDevice:
                     await page.goto("chrome://crash")
             await page.close()
         self._paused = []
+
+    async def kill(self, seconds: float) -> None:
+        """All devices share one browser, so this only emulates it. IndexedDB loses nothing."""
+        since = time.time() - seconds
+        await self.close(crash=True)
+        if self._context is not None:
+            await self.open("../site.json")  # the same origin, without the app
+            await self._pages[-1].evaluate("rollBack", 1000 * since)
+            await self.close()
 
     async def reload(self) -> None:
         await self._pages[-1].reload(wait_until="commit")

@@ -7,9 +7,11 @@ list must end up with: an item, or a booking or a tick, which are written as "it
 from __future__ import annotations
 
 import re
+import time
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from math import inf
 from typing import NamedTuple
 
 from tests.product.world import Element
@@ -55,8 +57,10 @@ class _Fact:
     author: str
     link: int
     """The number of the link under which it was typed."""
-    holders: set[str] = field(default_factory=set)
-    """The people whose devices have it, either pending or saved."""
+    holders: dict[str, float] = field(default_factory=dict)
+    """The people whose devices have it, either pending or saved, and since when."""
+    limit: str = "every copy was destroyed"
+    """The documented limit that applies if no holder is left."""
     witnesses: set[str] = field(default_factory=set)
     """The people whose own copies have shown it as saved."""
     was_saved: bool = False
@@ -79,7 +83,7 @@ class Oracle:
     # --- what people did --------------------------------------------------------------------------
 
     def on_typed(self, fact: str, person: str, link: int, *, replaces: str = "") -> None:
-        self._facts.setdefault(fact, _Fact(person, link)).holders.add(person)
+        self._facts.setdefault(fact, _Fact(person, link)).holders[person] = time.monotonic()
         if replaces:
             self._predecessors[fact] = replaces
             self.on_removed(replaces)
@@ -113,13 +117,22 @@ class Oracle:
         self.deletions.clear()  # They may have been pending.
         for fact in self._facts.values():
             if not (only_pending and person in fact.witnesses):
-                fact.holders.discard(person)
+                fact.holders.pop(person, None)
+
+    def on_killed(self, person: str, seconds: float, *, only_pending: bool) -> None:
+        """The device has lost what it put into localStorage in its last `seconds`."""
+        self.deletions.clear()
+        for fact in self._facts.values():
+            is_recent = fact.holders.get(person, -inf) > time.monotonic() - seconds
+            if is_recent and not (only_pending and person in fact.witnesses):
+                del fact.holders[person]
+                fact.limit = "a killed browser lost its last seconds"
 
     def on_version_deleted(self, person: str) -> None:
         """Pending items survive this, but a tick or a booking may have needed that version."""
         for text, fact in self._facts.items():
             if fact.was_saved or ":" in text:
-                fact.holders.discard(person)
+                fact.holders.pop(person, None)
 
     # --- what they saw ----------------------------------------------------------------------------
 
@@ -136,7 +149,7 @@ class Oracle:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
             fact.was_saved = True
             if not is_borrowed:
-                fact.holders.add(person)
+                fact.holders.setdefault(person, time.monotonic())
                 fact.witnesses.add(person)
         self._read_notices(person, page)
 
@@ -184,7 +197,7 @@ class Oracle:
             if fact.author == _BOT and not fact.was_saved:
                 continue
             if not fact.holders and (fact.is_at_risk or not fact.was_saved):
-                self.limits["every copy was destroyed"] += 1
+                self.limits[fact.limit] += 1
             elif fact.was_saved:
                 raise BrokenPromise("nothing saved is lost", f"{text} is missing")
             else:

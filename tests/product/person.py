@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from tests.product.oracle import Row, rows_of, saved_facts
 from tests.product.world import Connectivity, Element
+from wraft.transport.common.cluster_key import Durability, durability_of
 
 if TYPE_CHECKING:
     from tests.product.story import Story
@@ -277,16 +278,27 @@ class Person:
         self.is_frozen = False
         await self.device.open(f"?shared#{self.key or self._story.keys[-1]}/")
 
-    async def do_close(self, _: int, *, crash: bool = False) -> None:
+    async def _leave(self) -> None:
         await self.look()
         if self._has_fragile_changes:
             self._oracle.on_copy_destroyed(self.name, only_pending=True)
         self.is_frozen = self._has_fragile_changes = False
         self._story.on_fault()
-        await self.device.close(crash=crash)
+
+    async def do_close(self, _: int) -> None:
+        await self._leave()
+        await self.device.close()
 
     async def do_crash(self, _: int) -> None:
-        await self.do_close(0, crash=True)
+        await self._leave()
+        await self.device.close(crash=True)
+
+    async def do_kill(self, number: int) -> None:
+        seconds = (0.6, 2, 5, 39)[number]  # the range measured in Firefox and Chromium
+        await self._leave()
+        is_lossy = durability_of(self._story.keys[0]) is Durability.BROWSER
+        self._oracle.on_killed(self.name, seconds, only_pending=not is_lossy)
+        await self.device.kill(seconds)
 
     async def do_reload(self, _: int) -> None:
         await self.do_open(0)

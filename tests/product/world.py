@@ -75,6 +75,9 @@ class Device(Protocol):
     async def close(self, *, crash: bool = False) -> None:
         """Close all tabs. In a crash, they get no `pagehide`."""
 
+    async def kill(self, seconds: float) -> None:
+        """Kill the browser, whose localStorage has not written its last `seconds` to disk."""
+
     async def reload(self) -> None: ...
     async def click(self, element: Element, *, double: bool = False) -> None: ...
 

@@ -6,6 +6,7 @@ import asyncio
 import importlib
 import json
 import sys
+import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -66,6 +67,22 @@ class _Region:
             self.children[:] = convert(json.loads(text)[1])
 
         return show
+
+
+class _LazyArea(FakeArea):
+    """A localStorage that can lose its latest writes."""
+
+    def __init__(self) -> None:
+        super().__init__(before_change=self._remember)
+        self._history: list[tuple[float, dict[str, str]]] = []
+
+    def _remember(self, *_: str) -> None:
+        self._history.append((time.monotonic(), dict(self.items)))
+
+    def roll_back(self, seconds: float) -> None:
+        since = time.monotonic() - seconds
+        self.items = next((items for when, items in self._history if when > since), self.items)
+        self._history.clear()
 
 
 class _Location:
@@ -202,7 +219,7 @@ class VirtualDevice(Machine):
         self.cached: Version | None = None
         """What the service worker serves."""
         self.pages: list[_Page] = []
-        self.area, self.databases = FakeArea(), FakeIndexedDb()
+        self.area, self.databases = _LazyArea(), FakeIndexedDb()
         self._shown = Element("html")
         self._locks: dict[str, tuple[Process, MemberLock]] = {}
 
@@ -270,6 +287,11 @@ class VirtualDevice(Machine):
     async def close(self, *, crash: bool = False) -> None:
         self._close_pages(crash=crash)
 
+    async def kill(self, seconds: float) -> None:
+        self.databases.lose_power()
+        self._close_pages(crash=True)
+        self.area.roll_back(seconds)
+
     async def reload(self) -> None:
         self.replace_page(self.pages[-1])
 
@@ -325,7 +347,7 @@ class VirtualDevice(Machine):
 
     async def wipe(self) -> None:
         self.cached = None
-        self.area, self.databases = FakeArea(), FakeIndexedDb()
+        self.area, self.databases = _LazyArea(), FakeIndexedDb()
 
 
 def _page() -> _Page:
