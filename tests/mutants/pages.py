@@ -222,6 +222,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "if True:",
     ),
     Mutant(
+        "a backup of local storage overwrites newer items",
+        "test_a_flush_restores_only_what_a_killed_browser_has_lost",
+        "web/storage/cluster_store.py",
+        "float) < flushed",
+        "float) <= time.time()",
+    ),
+    Mutant(
         "a change that moves to local storage also stays in the tab",
         "test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space",
         "web/storage/cluster_store.py",

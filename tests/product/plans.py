@@ -13,7 +13,7 @@ _ALWAYS = "add add add+close open close answer wait"
 FEATURES = {
     "changes": "edit tick delete delete+undo edit+undo book book+close",
     "tabs": "crash add+crash reload freeze thaw freeze+tab tab",
-    "kills": "kill add+kill answer+kill kill+open",
+    "kills": "kill add+kill answer+kill own+link+kill own+link+kill+old kill+open",
     "network": "offline slow dead deaf online online",
     "storage": "wipe fill fill+add free",
     "clock": "skew",

@@ -1,5 +1,7 @@
 """Listing and clearing stored clusters, on fakes of both storages."""
 
+import asyncio
+
 import pytest
 
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
@@ -70,6 +72,22 @@ async def test_only_the_bookmark_has_the_cluster_key(storages: Browser, key: str
     assert (found.name, found.bookmark) == (cluster, Bookmark(key, 1000.0))
     assert found.size > 100
     assert not any(key in name for name in [*storages.area.items, *storages.databases.stored])
+
+
+async def test_a_flush_restores_only_what_a_killed_browser_has_lost(storages: Browser) -> None:
+    store, on_disk = storages.store("todo", KEY), dict(storages.area.items)
+    await storages.write("todo", KEY, used=1.0)
+    flushed = dict(storages.area.items)
+    await store.flush()
+    storages.databases.lose_power()
+    storages.area.items = on_disk
+    await store.recover()
+    assert flushed.items() <= storages.area.items.items()
+    store.save_bookmark(2.0)
+    await asyncio.sleep(3600)
+    await store.recover()
+    assert store.find_bookmark() == Bookmark(KEY, 2.0)
+    assert not any(name.endswith("/backup") for name in storages.databases.stored)
 
 
 async def test_clusters_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(

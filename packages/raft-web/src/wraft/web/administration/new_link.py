@@ -184,6 +184,8 @@ class NewLink:
 
     def _others_say_closed(self, status: Status) -> bool:
         """Whether a keeper or device claims a closure. This counts only without a leader."""
+        if status.recovering and self._notes.next_key and not status.keepers:
+            return False  # It may have forgotten its own closure, and needs a forced recovery.
         keepers = () if self._keepers is None else self._keepers.keepers
         return status.leader is None and (
             any(keeper.is_closed for keeper in keepers)
@@ -326,6 +328,7 @@ class NewLink:
             return
         if not self._note(next_key=new_key(self._store.durability, self._kind)):
             raise StorageFull("this browser has no space")
+        await self._store.flush()  # Nobody else can continue a cluster that this device has closed.
         closing = {CLOSED: node.node_id.encode()}
         for attempts_left in reversed(range(_ATTEMPTS)):
             if CLOSED in admin.metadata:
@@ -385,6 +388,7 @@ class NewLink:
             with suppress(RaftError):
                 lock = await lock_member(old.app, old.name, old.name)
                 try:
+                    await old.recover()
                     if await self._adopt(old, earlier.get(old.name)):
                         notes.adopted_by.add(name)
                         old.save(LINK_NOTES, notes)
@@ -409,6 +413,8 @@ class NewLink:
         own = f"{self._store.name}:{node.node_id}".encode()
         earlier = [own, *self._earlier.split()][:_MAX_EARLIER]
         metadata = {**self._presence.identity.directory.metadata, EARLIER: b" ".join(earlier)}
+        await self._store.flush()
+        await new.recover()
         await node.admin.prepare_successor(
             new.open(node.node_id), cluster=new.name, metadata=metadata
         )
@@ -421,6 +427,7 @@ class NewLink:
         )
         if not new.save(LINK_NOTES, notes):
             raise StorageFull("this browser has no space")
+        await new.flush()
 
     async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)

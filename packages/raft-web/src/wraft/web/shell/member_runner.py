@@ -38,10 +38,7 @@ from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.old_versions import OldVersions
 from wraft.web.shell.window_member import WindowMember
-from wraft.web.storage.cluster_store import (
-    PendingChangeStore,
-    clear_cluster,
-)
+from wraft.web.storage.cluster_store import PendingChangeStore
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperTransport
@@ -106,6 +103,7 @@ class MemberRunner:
         :returns: whether to restart a member immediately, with `ClusterStore.newest_key`
         """
         store = self.store
+        await store.recover()
         self._old_versions.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
         await self._run_member(member, bootstrap=bootstrap, entered=entered)
@@ -248,7 +246,7 @@ class MemberRunner:
             if not (status.keepers or all(map(is_keeper, forced.gone))):  # a device was lost
                 offer_new_link(store)
         else:
-            await clear_cluster(store.area, store.browser, store.app, store.name)
+            await store.clear_member()
 
     # --- called by the shell --------------------------------------------------------------------
 

@@ -14,8 +14,9 @@ itself, so the page stores a bookmark. Anyone who can read that can also read th
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
+import time
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
@@ -25,7 +26,7 @@ from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.timeline import Contents
 from wraft.core.types import CLOSED
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb import Browser, IndexedDbStorage
+from wraft.storage.indexeddb import BACKUP, JOURNAL, SYNCED, Browser, IndexedDbStorage
 from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
 from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of, kind_of
@@ -57,6 +58,11 @@ DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
 """Followed by a Unix time: the state at that time (`shell.old_versions`)."""
 _SUBMITTED: Final = "raft-web-submitted/{app}/"
 """Followed by a cluster key: a form that `static/last_view.js` has yet to pass to the app."""
+_FLUSHED: Final = "raft-web-flushed/{app}/{name}"
+"""The Unix time of the last `ClusterStore.flush`. It grows even if the clock is set back."""
+
+_BACKUP_LIFETIME: Final = 600.0
+"""Seconds. Far longer than a browser takes to write local storage to disk."""
 
 MAX_NAMES: Final = 50
 """How many names are remembered. The most recently seen are kept."""
@@ -167,6 +173,58 @@ class ClusterStore:
     def save(self, item: str, value: object) -> bool:
         """Store an item as JSON; return False if the browser refuses."""
         return _put(self.area, self.item_key(item), msgspec.json.encode(value).decode())
+
+    async def clear_member(self) -> None:
+        """Remove the journal, votes and last view. Raises as `delete_cluster`."""
+        # A journal without its votes does not start, so the votes go last.
+        localstorage.clear(self.area, self.app, self.name)
+        self.area.removeItem(self.item_key(_LAST_VIEW))
+        await self.flush()
+        await indexeddb.clear(self.browser, self.app, self.name, JOURNAL, SYNCED)
+
+    # --- a killed browser -----------------------------------------------------------------------
+
+    async def flush(self) -> None:
+        """Make this cluster's items in local storage durable, before an irreversible step.
+
+        A killed browser loses the last seconds of local storage, which has no fsync, so this copies
+        the items to IndexedDB. Errors are ignored, because the step may be what frees space.
+        """
+        with suppress(StorageError):
+            async with self._backup() as (backup, _):
+                now = max(time.time(), self.load(_FLUSHED, float) + 1)
+                keys = _keys_of(self.area, self.app, self.name)
+                items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
+                if self.save(_FLUSHED, now):
+                    backup.checkpoint(msgspec.json.encode((now, items)), lambda _: None)
+
+    async def recover(self) -> None:
+        """Return to the last `flush`, if local storage has fallen behind it.
+
+        :raises StorageError: the browser refuses; the next call starts again
+        """
+        if not await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
+            return
+        async with self._backup() as (_, stored):
+            flushed, raw = JsonDecoder(tuple[float, dict[str, bytes]]).decode(stored or "[0, {}]")
+        if self.load(_FLUSHED, float) < flushed:
+            items = {key: value.decode(errors="surrogatepass") for key, value in raw.items()}
+            for key in set(_keys_of(self.area, self.app, self.name)) - items.keys():
+                self.area.removeItem(key)
+            fits = all(_put(self.area, *item) for item in items.items())
+            if not (fits and self.save(_FLUSHED, max(time.time(), flushed))):
+                raise StorageFull("this browser has no space to restore its data")
+        elif time.time() > self.load(_FLUSHED, float) + _BACKUP_LIFETIME:
+            await indexeddb.clear(self.browser, self.app, self.name, BACKUP)
+
+    @asynccontextmanager
+    async def _backup(self) -> AsyncIterator[tuple[IndexedDbStorage, bytes | None]]:
+        name = indexeddb.journal_prefix(self.app, self.name, self.name) + BACKUP
+        storage = IndexedDbStorage(self.browser, name, purpose=BACKUP)
+        try:
+            yield storage, (await storage.load()).checkpoint
+        finally:
+            await storage.close()  # This waits for the disk.
 
     # --- new links ------------------------------------------------------------------------------
 
@@ -354,36 +412,26 @@ def last_bookmark(area: Area, app: str) -> Bookmark | None:
     return max(current, key=lambda one: one.used, default=None)
 
 
-async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
-    """Remove the journals, votes and last view of a cluster.
-
-    Data that a new member in this browser needs is kept, as are old versions and the bookmark that
-    leads to them. If interrupted, this can be called again.
+async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
+    """Remove all that this browser stores about a cluster. If interrupted, call it again.
 
     :raises StorageError: the browser refuses, or another tab uses the data
     """
-    # A journal without its votes does not start, so the votes go last.
-    localstorage.clear(area, app, name)
-    await indexeddb.clear(browser, app, name)
-    area.removeItem(_LAST_VIEW.format(app=app, name=name))
-
-
-async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
-    """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
     for earlier, bookmark in _bookmarks(area, app).items():
         if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
             await delete_cluster(area, browser, app, earlier)
-    await clear_cluster(area, browser, app, name)
-    delete_pending_changes(area, app, name)
-    for prefix in (OLD_VERSIONS, DAILY_VERSIONS):
-        for key in keys_under(area, prefix.format(app=app, name=name)):
-            area.removeItem(key)
+    localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
+    await indexeddb.clear(browser, app, name)
     for key in keys_under(area, _SUBMITTED.format(app=app)):
         with suppress(ValueError):  # It is for a cluster that has no key yet.
             if cluster_name(key.split("/")[2]) == name:
                 area.removeItem(key)
-    for item in (_NAMES, IDENTITY, LINK_NOTES, _BOOKMARK):
-        area.removeItem(item.format(app=app, name=name))
+    for key in _keys_of(area, app, name):
+        area.removeItem(key)
+
+
+def _keys_of(area: Area, app: str, name: str) -> list[str]:
+    return [key for key in keys_under(area, "raft") if key.split("/")[1:3] == [app, name]]
 
 
 def delete_pending_changes(area: Area, app: str, name: str) -> None:

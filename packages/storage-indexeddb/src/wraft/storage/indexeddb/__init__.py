@@ -6,6 +6,8 @@ record of a journal kept elsewhere. `find_member`, `clusters`, `usage` and `clea
 
 from wraft.storage.indexeddb.browser import Browser, storage_error, this_browser
 from wraft.storage.indexeddb.journal import (
+    BACKUP,
+    JOURNAL,
     SYNCED,
     app_prefix,
     cluster_prefix,
@@ -23,6 +25,8 @@ from wraft.storage.indexeddb.storage import (
 from wraft.storage.indexeddb.stored_clusters import clear, clusters, find_member, usage
 
 __all__ = [
+    "BACKUP",
+    "JOURNAL",
     "SYNCED",
     "Browser",
     "IndexedDbStorage",

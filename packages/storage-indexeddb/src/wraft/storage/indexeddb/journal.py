@@ -88,11 +88,15 @@ def _read(name: str, value: bytes) -> Block:
 #
 # journal     the whole journal
 # vital       the newest synced record, if the journal is elsewhere
+# backup      a copy of items of localStorage
 
 JOURNAL = "journal"
 """The purpose of a database that holds a whole journal."""
 SYNCED = "vital"
 """The purpose of a database that holds only the newest synced record."""
+BACKUP = "backup"
+"""The purpose of a database that holds a copy of items of localStorage."""
+PURPOSES = (JOURNAL, SYNCED, BACKUP)
 
 _APP = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")
 _CLUSTER_NAME = re.compile(r"[0-9a-f]{16}")
@@ -188,7 +192,7 @@ class DatabaseName(NamedTuple):
 def parse_name(name: str) -> DatabaseName | None:
     """Return the parts of a database's name, or None if it is not one of ours."""
     parts = name.split("/")
-    if len(parts) != 5 or parts[0] != "raft" or parts[4] not in {JOURNAL, SYNCED}:
+    if len(parts) != 5 or parts[0] != "raft" or parts[4] not in PURPOSES:
         return None
     try:
         journal_prefix(*parts[1:4])

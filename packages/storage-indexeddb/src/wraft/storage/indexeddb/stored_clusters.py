@@ -8,6 +8,7 @@ from wraft.storage.indexeddb.browser import Browser, storage_error
 from wraft.storage.indexeddb.connection import open_connection
 from wraft.storage.indexeddb.journal import (
     JOURNAL,
+    PURPOSES,
     DatabaseName,
     app_prefix,
     cluster_prefix,
@@ -56,8 +57,8 @@ async def usage(browser: Browser, app: str) -> dict[str, int]:
     return sums
 
 
-async def clear(browser: Browser, app: str, cluster_name: str) -> None:
-    """Remove all databases of a cluster.
+async def clear(browser: Browser, app: str, cluster_name: str, *purposes: str) -> None:
+    """Remove the databases of a cluster that have these purposes, by default all.
 
     A member that is still using one of them is notified and stops.
 
@@ -65,7 +66,8 @@ async def clear(browser: Browser, app: str, cluster_name: str) -> None:
         is removed when the tab closes
     """
     for name in await _databases(browser, cluster_prefix(app, cluster_name)):
-        await _remove(browser, str(name))
+        if name.purpose in (purposes or PURPOSES):
+            await _remove(browser, str(name))
 
 
 async def _size(browser: Browser, name: str) -> int:
