@@ -47,6 +47,8 @@ class Person:
         self._is_visiting = False
         """The tab shows a separate list, which is not the subject of the story."""
         self._has_fragile_changes = False
+        self._replaced = ""
+        """The last link that this person has begun to replace."""
         self._story = story
         self._oracle = story.oracle
 
@@ -212,7 +214,10 @@ class Person:
 
     async def _replace_link(self, button: str) -> None:
         await self.app()
-        await self.press("invite", button, "make-link")
+        key = self.key
+        await self.press("invite", button)
+        self._replaced = key  # A change of kind may need no confirmation.
+        await self.press("make-link")
 
     async def do_own(self, _: int) -> None:
         """Open the owner link."""
@@ -318,6 +323,8 @@ class Person:
     async def do_wipe(self, _: int) -> None:
         await self.do_close(0)
         await self.device.wipe()
+        if self._replaced == self._story.keys[-1]:
+            self._story.orphaned.add(self._replaced)
         self.is_full = False
         self._oracle.on_copy_destroyed(self.name)
 

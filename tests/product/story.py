@@ -50,6 +50,8 @@ class Story:
         self.log: list[str] = []
         self.is_forked = False
         """Whether the keeper has lost data, or somebody has started over without the others."""
+        self.orphaned: set[str] = set()
+        """The links whose successor's key was wiped before any page had shown it."""
         self._plan = plan
         self._keeper = keeper
         self._people = {name: Person(name, self) for name in PEOPLE}
@@ -80,7 +82,7 @@ class Story:
             await person.do_free(0)
             await person.do_thaw(0)
             await person.do_open(0)
-        if (await self._converge()).find("needs-sender"):
+        if self._is_destroyed(await self._converge()):
             await self._check_destroyed()
             return
         for person in self._people.values():
@@ -293,6 +295,10 @@ class Story:
             if kind_of(key) is Kind.DEVICES and await self._is_stored(key):
                 raise BrokenPromise("private", "the keeper stores a devices-only list")
 
+    def _is_destroyed(self, page: Element) -> bool:
+        is_orphaned = self.keys[-1] in self.orphaned and "made a new link for" in page.text
+        return is_orphaned or bool(page.find("needs-sender"))
+
     async def _check_destroyed(self) -> None:
         """Nobody has the newest link's list. People must still be able to read what they had."""
         readable = ""
@@ -334,7 +340,7 @@ class Story:
             agree = all(saved_facts(page) == saved_facts(pages[0]) for page in pages)
             if have_one_link and agree and all(map(_is_settled, pages)):
                 return pages[0]
-            if number > _RECONNECT_TIME and all(page.find("needs-sender") for page in pages):
+            if number > _RECONNECT_TIME and all(map(self._is_destroyed, pages)):
                 return pages[0]
             for person in people:
                 with suppress(Unavailable):
