@@ -184,12 +184,11 @@ class NewLink:
 
     def _others_say_closed(self, status: Status) -> bool:
         """Whether a keeper or device claims a closure. This counts only without a leader."""
-        if status.recovering and self._notes.next_key and not status.keepers:
-            return False  # It may have forgotten its own closure, and needs a forced recovery.
+        # The closure may be this device's own, which it can finish only after a forced recovery.
+        logs = () if self._notes.next_key else status.log_summaries.values()
         keepers = () if self._keepers is None else self._keepers.keepers
         return status.leader is None and (
-            any(keeper.is_closed for keeper in keepers)
-            or any(log.closed for log in status.log_summaries.values())
+            any(keeper.is_closed for keeper in keepers) or any(log.closed for log in logs)
         )
 
     def can_make(self, status: Status) -> bool:
