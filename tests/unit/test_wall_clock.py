@@ -29,6 +29,7 @@ ALLOWED = {
     "web/shell/viewing.py": "the countdowns of a viewer",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",
+    "web/storage/cluster_store.py": "the expiry of a backup of local storage",
     "transport/tcp/certificates.py": "when a certificate of an own authority expires",
     "transport/tcp/client.py": "compares clocks for a person",
     "transport/tcp/mesh.py": "tells its clock to the one above",
