@@ -65,7 +65,7 @@ class _Fact:
     """The people whose own copies have shown it as saved."""
     was_saved: bool = False
     is_at_risk: bool = False
-    """A disaster came after it was saved, so only the holders may still have it."""
+    """Only the holders may have it: after a disaster, or while it is "Saved on this device"."""
     is_withdrawn: bool = False
     """Somebody who saw it removed it, or its author was shown a refusal."""
 
@@ -147,6 +147,8 @@ class Oracle:
                 continue
             if link in self._older_links[fact.link] and ":" not in text:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
+            if not fact.was_saved or fact.is_at_risk:
+                fact.is_at_risk = "Saved on this device" in page.text_of("saving")
             fact.was_saved = True
             if not is_borrowed:
                 fact.holders.setdefault(person, time.monotonic())

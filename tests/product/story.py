@@ -355,8 +355,11 @@ class Story:
         people = list(self._people.values())
         pages = [await person.look() for person in people]
         if any(page.find("split") for page in pages):
-            works = [page.text_of("saving").startswith("Saved") for page in pages]
-            await self._switch_to(people[works.index(any(works))])
+            rank = [
+                ("server has this one" in page.text, page.text_of("saving").startswith("Saved"))
+                for page in pages
+            ]
+            await self._switch_to(people[rank.index(max(rank))])
             return
         decisions: list[Callable[[Person], Awaitable[None]]] = [
             lambda person: person.press("copy-gone", "confirm"),

@@ -74,6 +74,7 @@ class _Notes(Struct):
 
     offers: bool = False  # The user has removed a device.
     next_key: str = ""  # of the link that this device has begun to make
+    closed_as: str = ""  # Its member id at that time, which changes if it rejoins.
     is_new: bool = False  # The user has yet to read that this is the new link.
     was_shared: bool = False  # Another device has joined. The configuration forgets absent ones.
     invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
@@ -152,7 +153,7 @@ class NewLink:
     @property
     def _is_moving(self) -> bool:
         """Whether this device has closed the cluster, and has yet to open the new one."""
-        return self._initiator == self._node.node_id and bool(self._notes.next_key)
+        return self._initiator == self._notes.closed_as and bool(self._notes.next_key)
 
     @property
     def is_changing_kind(self) -> bool:
@@ -325,7 +326,8 @@ class NewLink:
             )
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
-        if not self._note(next_key=new_key(self._store.durability, self._kind)):
+        key = new_key(self._store.durability, self._kind)
+        if not self._note(next_key=key, closed_as=node.node_id):
             raise StorageFull("this browser has no space")
         await self._store.flush()  # Nobody else can continue a cluster that this device has closed.
         closing = {CLOSED: node.node_id.encode()}

@@ -52,6 +52,10 @@ _DIVERGED: Final = (
     "The server has lost changes that this device has, and the others continued without them. "
     "Continue with their version? This device keeps its own, so that you can add what is missing."
 )
+_SPLIT_KEPT: Final = (
+    "There are two versions of this {noun}, and the server has this one. Switch over the devices "
+    "that have the other. They can then add what is missing."
+)
 _SPLIT: Final = (
     "There are two versions of this {noun}: some devices continued without the others. Decide "
     "which one to keep, then switch over the devices that have the other."
@@ -77,7 +81,6 @@ def _switch_question(status: Status) -> Question:
             "This device keeps its version aside, and you can save that as a file.",
             "First close the page on all other devices that have this device's version.",
             "Afterwards, open them one at a time and switch there, too.",
-            "To keep this version instead, switch on the devices that have the other one.",
         ),
         confirm="Switch",
         cancel="Change nothing",
@@ -160,10 +163,12 @@ class AdministrationPanel:
                 "Are the others not coming back?", "new-cluster-options", self._show_offer
             )
             lost = banner("lost", None, options, kind="calm")
+        # A device that left the keepers' version would get it back from them.
+        is_kept = bool(status.keepers) and status.leader is not None
         split = bool(status.other_clusters) and banner(
             "split",
-            _SPLIT.format(noun=document.settings.noun),
-            button("Switch this device…", "switch-version", self._ask_to_switch),
+            (_SPLIT_KEPT if is_kept else _SPLIT).format(noun=document.settings.noun),
+            not is_kept and button("Switch this device…", "switch-version", self._ask_to_switch),
         )
         removed = None
         if status.removed_by_recovery or status.stopped_by(Diverged):
