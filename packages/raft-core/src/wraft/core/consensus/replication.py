@@ -140,7 +140,7 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
         _send_missing(raft, leadership, behind)
     if empty:
         for next_index, peers in empty.items():
-            _send_empty(raft, leadership, peers, next_index)
+            send_empty(raft, leadership, peers, next_index)
     if fast and not thrifty.hold_back(raft, leadership, fast):
         replicate(raft, leadership, heartbeat=False)
 
@@ -185,7 +185,7 @@ def _send_missing(
             behind.setdefault(progress.next_index, []).append(peer)
 
 
-def _send_empty(
+def send_empty(
     raft: RaftState, leadership: Leadership, peers: Sequence[NodeId], next_index: Index
 ) -> None:
     """Send a message without entries: a heartbeat, a new commit index, or a read round."""

@@ -561,7 +561,6 @@ class PendingWrites:
     __slots__ = (
         "_hard_state_write",
         "_in_flight",
-        "_last_progress",
         "_newest_checkpoint",
         "commit_index",
         "configuration_index",
@@ -569,6 +568,7 @@ class PendingWrites:
         "durable_write",
         "first_unwritten",
         "hard_state",
+        "last_progress",
         "last_write",
         "latency",
         "replaces_all",
@@ -604,7 +604,7 @@ class PendingWrites:
         """Each write in flight, with the log's last index and the time at which it started."""
         self._hard_state_write: WriteId = 0
         self._newest_checkpoint: WriteId = 0
-        self._last_progress = now
+        self.last_progress = now
 
     def save_commit_index(self, commit_index: Index, deadline: float) -> None:
         """Write the commit index no later than ``deadline``, unless the last write has it."""
@@ -640,14 +640,14 @@ class PendingWrites:
         self.configuration_index = configuration_index
         self.save_deadline = inf
         if not self._in_flight:
-            self._last_progress = now
+            self.last_progress = now
         self._in_flight.append((self.last_write, last_index, now))
         self.first_unwritten = last_index + 1
         self.truncated_from = 0
 
     def finish(self, write_id: WriteId, now: float) -> None:
         """Record that this write, and so every earlier one, is durable."""
-        self._last_progress = now
+        self.last_progress = now
         self.durable_write = write_id
         self.writes_hard_state = self._hard_state_write > write_id
         writes = self._in_flight
@@ -668,4 +668,4 @@ class PendingWrites:
             return False
         if self._in_flight[0][0] <= self._newest_checkpoint:
             timeout *= CHECKPOINT_FACTOR
-        return now - self._last_progress >= timeout
+        return now - self.last_progress >= timeout

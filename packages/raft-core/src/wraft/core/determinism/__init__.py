@@ -5,6 +5,7 @@ This is for tests and ``wraft web dev``; production members never import it. For
 - compares the state with what the previous entry left behind (``values``),
 - watches which functions the State's code calls and which variables it changes (``watch``),
 - restores a snapshot and compares it with the state,
+- verifies ``rollback = False``, if a command fails,
 - applies the entry again to a restored copy, with every set reordered (``set_order``).
 """
 
@@ -20,6 +21,7 @@ from wraft.core.determinism.values import difference, unencodable_field
 from wraft.core.determinism.watch import Watch
 from wraft.core.errors import NondeterminismError, RaftError
 from wraft.core.interfaces import SnapshotState, State
+from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 
@@ -146,18 +148,23 @@ class _CheckedMachine(StateMachine[Any, Any]):
         self._last_saved = None
         # Observers may use clocks, so they are called afterwards.
         later: list[Callable[[], None]] = []
-        observers = self.on_applied, self.on_failed
+        observers, on_progress = (self.on_applied, self.on_failed), self.on_progress
         self.on_applied, self.on_failed = (_postponed(one, later) for one in observers)
+        self.on_progress, failed_count = lambda: None, self.sessions.failed_count
         try:
             with Watch(type(self.state)) as watch:
                 applied = super().apply(data, *args, **kwargs)
         finally:
             self.on_applied, self.on_failed = observers
+            self.on_progress = on_progress
         message = watch.error or self._check_restore()
         if not message and before is not None and self._empty is not None:
 
-            def again() -> str | None:
+            def again(*, with_rollback: bool = False) -> str | None:
                 twin = self._new_machine(before)
+                if with_rollback:
+                    serializer = twin.program.serializer
+                    twin.program.rollback = Rollback(serializer, serializer.save())
                 try:
                     outcomes = twin.apply(data, *args, **kwargs)[2]
                 except RaftError as error:
@@ -165,6 +172,12 @@ class _CheckedMachine(StateMachine[Any, Any]):
                 return self._differs(twin, commands, applied[2], outcomes)
 
             message = _check_repeatable(again, watch)
+            may_be_partial = self.own.rollback is None and self.sessions.failed_count > failed_count
+            if not message and may_be_partial and (found := again(with_rollback=True)):
+                message = (
+                    f"{found} with a rollback: {self._name} declares rollback = False, but was "
+                    "changed before an exception. Check first, or remove the declaration"
+                )
         self._spend(process_time() - started)
         for call in later:
             call()

@@ -80,6 +80,8 @@ class Applier(Struct, frozen=True):
             # In development each edit replays the log, which a snapshot would prevent.
             if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
                 self.compaction.on_slow_entry(seconds, len(outcomes))
+            if seconds > ORDINARY_SECONDS or entry is not entries[-1]:
+                machine.on_progress()
             if client == self.proposals.client:
                 count = machine.sessions.command_count
                 if again := self.proposals.on_applied(first, outcomes, entry.data, count):

@@ -37,6 +37,7 @@ from wraft.core.consensus.effects import (
     StepDown,
     Write,
 )
+from wraft.core.consensus.extensions import busy
 from wraft.core.consensus.extensions.amnesia import own_incarnation
 from wraft.core.consensus.extensions.state_versions import outdated_members, refuse_too_new
 from wraft.core.consensus.log import Restored
@@ -218,6 +219,7 @@ class Driver:
         self._applier = Applier(
             machine, proposals, queue, self.clients, self._compaction, clock, self._enqueue
         )
+        machine.on_progress = self._keep_alive
         self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
@@ -808,6 +810,11 @@ class Driver:
             self._take_snapshot()
         if machine.program.sized is not None:
             self.quota.check()
+
+    def _keep_alive(self) -> None:
+        now = self.clock()
+        if now >= self.raft.now + self._config.heartbeat_interval and self.error is None:
+            self._outbox.send_when_durable(busy.keep_alive(self.raft, now))
 
     def _apply_until_digest(self, out: Output) -> Sequence[Entry]:
         """Apply up to the entry whose digest is needed, and return the rest."""

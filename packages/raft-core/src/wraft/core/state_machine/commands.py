@@ -105,6 +105,8 @@ class CommandMethod(Generic[P, R]):
                 raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
             if parameter.name == "state_version":
                 raise self._invalid("cannot take state_version: give it another name")
+        self._positional = [p.name for p in parameters[2:] if p.kind is not p.KEYWORD_ONLY]
+        self._defaults = {p.name: p.default for p in parameters[2:] if p.default is not p.empty}
         self._since = since
         for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
             if type(version) is not int or version < 0:
@@ -125,15 +127,25 @@ class CommandMethod(Generic[P, R]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
         """Return the command as a value. :raises TypeError: the arguments do not match."""
+        arguments = dict(zip(self._positional, args, strict=False), **kwargs)
+        if len(arguments) != len(args) + len(kwargs):
+            self._check_arguments(args, kwargs)
+        # msgspec omits a default only if it is the identical object, which can vary by member.
+        for name, default in self._defaults.items():
+            if name in arguments and _is_same(arguments[name], default):
+                del arguments[name]
         try:
-            arguments = self._signature.bind(*args, **kwargs).arguments
+            return self.call_type(**arguments)
+        except TypeError:
+            self._check_arguments(args, kwargs)
+            raise
+
+    def _check_arguments(self, args: tuple[object, ...], kwargs: dict[str, object]) -> None:
+        """Explain a mismatch. ``Signature.bind`` is too slow to use for every call."""
+        try:
+            self._signature.bind(*args, **kwargs)
         except TypeError as error:
             raise TypeError(f"{self._title}({', '.join(self._names)}): {error}") from None
-        # msgspec omits a default only if it is the identical object, which can vary by member.
-        parameters = self._signature.parameters
-        return self.call_type(
-            **{k: v for k, v in arguments.items() if not _is_same(v, parameters[k].default)}
-        )
 
     def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
         context = args[0] if args else kwargs.get(self._context)

@@ -127,6 +127,11 @@ def supported_version(state: State[Any, Any]) -> int:
     return version
 
 
+def wants_rollback(state: object) -> bool:
+    """Whether the State's class lacks the declaration ``rollback = False``."""
+    return getattr(type(state), "rollback", True) is not False
+
+
 def app_name_of(state: object) -> str:
     """Return the app's name: the State's ``app_name``, or else its class name.
 
@@ -157,12 +162,19 @@ class Serializer(Protocol):
         """Load data that this object saved. Skipping the checks makes it up to ten times faster."""
         ...
 
+    def is_unchanged(self, data: bytes, /) -> bool:
+        """Whether the state is known to equal what this object saved. Faster than loading it."""
+        ...
+
 
 class _OwnMethods:
     def __init__(self, state: SnapshotState) -> None:
         self.save: Callable[[], bytes] = state.snapshot
         self.load: Callable[[bytes], None] = state.restore
         self.load_own = self.load
+
+    def is_unchanged(self, _data: bytes) -> bool:
+        return False  # It may have caches that it does not save.
 
 
 class _Fields:
@@ -198,6 +210,12 @@ class _Fields:
 
     def load_own(self, data: bytes) -> None:
         self._copy_from(self._decode_own(data[5:] if self._version else data))
+
+    def is_unchanged(self, data: bytes) -> bool:
+        try:
+            return self._encode(self._state) == (data[5:] if self._version else data)
+        except (TypeError, ValueError, OverflowError, RecursionError):
+            return False
 
     def check(self) -> None:
         """Raise what ``save`` and ``load`` would raise, without changing the state."""

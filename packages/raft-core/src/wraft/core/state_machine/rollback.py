@@ -6,6 +6,7 @@ amortized cost per command is therefore independent of the state's size, and eac
 reapplied at most once.
 """
 
+import logging
 from collections.abc import Callable
 from typing import Final
 
@@ -15,6 +16,10 @@ from wraft.core.state_machine.introspection import Serializer
 _COMMAND_WEIGHT: Final = 256
 """Saving this many bytes takes about as long as applying a simple command."""
 _MIN_WEIGHT: Final = 16 * 1024
+_SLOW_BYTES: Final = 512 * 1024
+"""Loading a state of this size takes about 10 ms."""
+
+_log = logging.getLogger("wraft.core")
 
 
 class Rollback:
@@ -22,6 +27,7 @@ class Rollback:
 
     def __init__(self, serializer: Serializer, saved: bytes) -> None:
         self._serializer = serializer
+        self._has_warned = False
         self.reset(saved, is_own=True)
 
     def reset(self, saved: bytes, *, is_own: bool = False) -> None:
@@ -42,6 +48,15 @@ class Rollback:
 
         :raises StateFailed: the state is now unknown
         """
+        if len(self._saved) > _SLOW_BYTES and not self._has_warned:
+            self._has_warned = True
+            _log.warning(
+                "each refused command rolls back a state of %d kB, which is slow. If all commands "
+                "check before they change anything, add `rollback = False` to the State's class",
+                len(self._saved) // 1000,
+            )
+        if self._is_own and not self._changes and self._serializer.is_unchanged(self._saved):
+            return
         try:
             (self._serializer.load_own if self._is_own else self._serializer.load)(self._saved)
             for redo in self._changes:

@@ -1,9 +1,10 @@
 """The replicated state machine, which applies each encoded command once to the user's State."""
 
 import logging
-from collections.abc import Callable, Collection, Iterable, Sized
+from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import Any, Final, Generic, cast
+from itertools import count
+from typing import Any, Final, Generic
 
 import msgspec
 
@@ -19,7 +20,7 @@ from wraft.core.errors import (
     UnsupportedVersion,
     command_failure,
 )
-from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
+from wraft.core.interfaces import Command, ForcedState, Result, SizedState, State
 from wraft.core.state_machine.commands import Call, CommandMethod, commands_of
 from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
@@ -31,6 +32,7 @@ from wraft.core.state_machine.introspection import (
     supported_version,
     takes_context,
     types_of_apply,
+    wants_rollback,
 )
 from wraft.core.state_machine.releases import releases_of
 from wraft.core.state_machine.rollback import Rollback
@@ -67,11 +69,6 @@ _UNREADABLE: Final = msgspec.msgpack.Ext(0, b"")
 """A placeholder for a command that the active release cannot decode."""
 _REFUSED_AS_UNREADABLE: Final = Outcome(
     FAILED, b"Refused: This change was not saved, because it is from another version of the app."
-)
-
-_CANNOT_REFUSE: Final = (
-    "apply raised Refused, but its changes cannot be rolled back: add the parameter "
-    "context: Context."
 )
 
 
@@ -117,13 +114,9 @@ class Program:
         methods = commands_of(type(state)).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}
         self.rollback: Rollback | None = None
-        """Set only for a State that takes a context, so that others do not pay for it."""
-        self.apply_alone: Callable[[Any], Any] | None = None
-        """The State's own ``apply``, if it takes no context."""
-        if takes_context(state):
+        """None if the State declares ``rollback = False``."""
+        if wants_rollback(state) and takes_context(state):
             self.rollback = Rollback(self.serializer, self.serializer.save())
-        else:
-            self.apply_alone = cast("ApplyState[Any, Any]", state).apply
 
     def load(self, data: bytes) -> None:
         """Replace the state with one saved by this or another version."""
@@ -194,9 +187,11 @@ class StateMachine(Generic[Command, Result]):
         """Called after each applied command, except failed commands and duplicates."""
         self.on_failed: Callable[[Exception], None] | None = None
         """Called with any exception from a command or timer, except ``Refused``."""
+        self.on_progress: Callable[[], None] = lambda: None
+        """Called between commands, so that the member can send heartbeats. Must not raise."""
         self.missing_release = 0
         """The number of the cluster's release, if lacking it is the cause of ``error``."""
-        self.takes_context = self.own.rollback is not None
+        self.takes_context = takes_context(state)
 
     def decode_command(self, data: bytes) -> Command:
         """Decode a command. :raises UnsupportedVersion: this version cannot decode it."""
@@ -365,7 +360,6 @@ class StateMachine(Generic[Command, Result]):
 
     def _use(self, release: Release | None, program: Program) -> None:
         self.release, self.program = release, program
-        self.takes_context = bool(self.own.rollback or program.rollback)
 
     def _program_of(self, release: Release | None) -> Program:
         if release is None or release == self.own.release:
@@ -453,17 +447,21 @@ class StateMachine(Generic[Command, Result]):
         program, commands = self.program, self.commands_to_apply(encoded)
         outcomes: list[Outcome] = []
         applied: list[tuple[Command, Result]] = []
-        apply = program.apply_alone or self._with_context(encoded, batch, outcomes)
+        sender = batch.sender or f"client:{batch.client}"
+        apply: Callable[[Command, bytes, str, int], Result] = self._apply_command
         if program.sized is not None and self.is_full():
-            apply = partial(self._apply_at_quota, apply, program.sized)
-        for command in commands:
+            apply = partial(self._apply_at_quota, program.sized)
+        numbers = count(self.sessions.command_count)
+        for command, raw, number in zip(commands, encoded, numbers, strict=False):
+            if outcomes:
+                self.on_progress()
             if self.timeline.timers:
                 applied += self._run_timers()
             if command is _UNREADABLE:
                 outcomes.append(_REFUSED_AS_UNREADABLE)
                 continue
             try:
-                result = apply(command)
+                result = apply(command, raw, sender, number)
                 try:
                     data = _encode(result)
                 except (TypeError, ValueError, OverflowError) as error:
@@ -484,22 +482,6 @@ class StateMachine(Generic[Command, Result]):
         if applied:  # Only now, because an entry that fails may be skipped entirely.
             self._report(applied)
         return outcomes
-
-    def _with_context(
-        self, encoded: Collection[bytes], batch: SessionCommands, outcomes: Sized
-    ) -> Callable[[Command], Result]:
-        """Return a function that applies the first of these commands that has no outcome yet."""
-        all_data, count = tuple(encoded), self.sessions.command_count
-        sender = batch.sender or f"client:{batch.client}"
-        if is_owner := OWNER in sender and sender.startswith(OWNER):  # Usually avoids a call.
-            sender = sender.removeprefix(OWNER)
-
-        def apply(command: Command) -> Result:
-            place = len(outcomes)
-            data = all_data[place]
-            return self._apply_or_roll_back(command, data, sender, count + place, is_owner)
-
-        return apply
 
     def _report(self, applied: Iterable[tuple[Command, Result]]) -> None:
         if self.on_applied is not None and self.program is self.own:
@@ -522,12 +504,10 @@ class StateMachine(Generic[Command, Result]):
             raise StateFailed(text) from error.__cause__
         if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
             raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
-        if isinstance(error, Refused) and self.program.rollback is not None:
+        if isinstance(error, Refused):
             name = Refused.__name__
         else:
-            if isinstance(error, Refused):
-                name, text = InvalidState.__name__, f"{_CANNOT_REFUSE} It said: {text}"
-            elif name == Refused.__name__:
+            if name == Refused.__name__:
                 name = f"{type(error).__module__}.{name}"
             if self.on_failed is not None:
                 self.on_failed(error)
@@ -535,19 +515,14 @@ class StateMachine(Generic[Command, Result]):
         message = f"{name}: {text}"[:MAX_ERROR_CHARACTERS]
         return Outcome(FAILED, message.encode(errors="backslashreplace"))
 
-    def _apply_or_roll_back(
-        self,
-        command: Command,
-        data: bytes,
-        sender: str,
-        number: int,
-        is_owner: bool = False,  # noqa: FBT001, FBT002  (as in ``Context``)
-    ) -> Result:
+    def _apply_command(self, command: Command, data: bytes, sender: str, number: int) -> Result:
         """Apply a command with its context, and roll it back if it raises an exception.
 
         :param number: unique among all commands and timers
         """
-        timeline, rollback = self.timeline, cast("Rollback", self.program.rollback)
+        timeline, rollback = self.timeline, self.program.rollback
+        if is_owner := OWNER in sender and sender.startswith(OWNER):  # Usually avoids a call.
+            sender = sender.removeprefix(OWNER)
         seed = timeline.cluster, number, round(timeline.now * 1e6)
         arguments = sender, timeline.now, self.version, seed, timeline.next_timer, is_owner
         context = Context(*arguments)
@@ -562,12 +537,14 @@ class StateMachine(Generic[Command, Result]):
             raise
         except Exception:
             try:
-                rollback.roll_back()
+                if rollback is not None:
+                    rollback.roll_back()
             except StateFailed as error:
                 raise _Fatal(error) from error.__cause__
             raise
-        # Redo it from its bytes, because the state may keep and mutate part of the command.
-        rollback.record(partial(self._apply_again, data, arguments), len(data))
+        if rollback is not None:
+            # Redo it from its bytes, because the state may keep and mutate part of the command.
+            rollback.record(partial(self._apply_again, data, arguments), len(data))
         return result
 
     def _apply_again(self, data: bytes, arguments: tuple[Any, ...]) -> None:
@@ -590,14 +567,13 @@ class StateMachine(Generic[Command, Result]):
         for timer, data in self.timeline.take_due():
             if skipped:
                 continue
-            if self.program.rollback is None and self.release is None:
-                raise UnsupportedVersion("the state has timers, but this program takes no context")
+            self.on_progress()
             (command,) = self.commands_to_apply((data,))
-            if command is _UNREADABLE or self.program.rollback is None:
+            if command is _UNREADABLE:
                 _log.warning("dropping a timer, because the active release lacks its command")
                 continue
             try:
-                applied.append((command, self._apply_or_roll_back(command, data, "", -timer)))
+                applied.append((command, self._apply_command(command, data, "", -timer)))
             except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
                 self._failure(error)
                 if not isinstance(error, Refused):  # Nobody waits for its outcome.
@@ -617,14 +593,14 @@ class StateMachine(Generic[Command, Result]):
         return (self.counted_size() or 0) >= self.quota_bytes
 
     def _apply_at_quota(
-        self, apply: Callable[[Command], Result], sized: SizedState, command: Command
+        self, sized: SizedState, command: Command, data: bytes, sender: str, number: int
     ) -> Result:
         if sized.grows_with(command) and self.is_full():
             raise QuotaExceeded(
                 f"the state has reached its quota of {self.quota_bytes:,} bytes, and this command "
                 "would make it larger, so nothing was changed: delete data, or raise the quota"
             )
-        return apply(command)
+        return self._apply_command(command, data, sender, number)
 
 
 def _unsupported_command(error: msgspec.DecodeError) -> UnsupportedVersion:

@@ -1,0 +1,95 @@
+"""Refusals are cheap, and a backlog of slow commands causes no election."""
+
+import time
+from itertools import pairwise
+from typing import Any
+
+import pytest
+from msgspec import Struct
+from msgspec.msgpack import encode
+
+from tests.unit.core.rig import Rig
+from tests.unit.core.support import entry
+from wraft.core import Context, Refused, Role, command
+from wraft.core.errors import NondeterminismError
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.wire.messages import AppendEntries, Forward, ForwardedProposal
+from wraft.testing import Replica
+
+
+class Seats(Struct):
+    taken: dict[str, str] = {}
+
+    @command
+    def take(self, context: Context, seats: list[str]) -> None:
+        for seat in seats:
+            if seat in self.taken:
+                raise Refused("Taken.")
+            self.taken[seat] = context.sender
+
+
+class SeatsWithoutRollback(Seats):
+    rollback = False
+
+
+def refuse(replica: Replica[Any], *seats: str) -> None:
+    with pytest.raises(Refused):
+        replica.propose(Seats.take([*seats]))
+
+
+@pytest.mark.parametrize("kind", [Seats, SeatsWithoutRollback])
+def test_a_sold_out_state_is_not_reloaded_for_each_refusal(kind: type[Seats]) -> None:
+    replica = Replica(kind(taken := {"A": "ann"}))
+    refuse(replica, "A")
+    assert replica.state.taken is taken
+
+
+def test_a_change_before_a_refusal_is_reported_if_nothing_rolls_it_back() -> None:
+    refuse(replica := Replica(Seats({"A": "ann"})), "B", "A")
+    assert replica.state == Seats({"A": "ann"})
+    with pytest.raises(NondeterminismError, match="declares rollback = False, but was changed"):
+        refuse(Replica(SeatsWithoutRollback({"A": "ann"})), "B", "A")
+
+
+@pytest.mark.parametrize(("kind", "count"), [(Seats, 1), (SeatsWithoutRollback, 0)])
+def test_slow_rollbacks_log_their_remedy_once(
+    kind: type[Seats], count: int, caplog: pytest.LogCaptureFixture
+) -> None:
+    replica = Replica(kind({"A": "x" * 600_000}), check_seconds=None)
+    for _ in range(2):
+        refuse(replica, "A")
+    assert caplog.text.count("add `rollback = False`") == count
+
+
+class Slow(Struct):
+    @command
+    def work(self, context: Context) -> None:
+        time.sleep(0.04)
+
+
+@pytest.mark.parametrize("entries", [1, 256])
+@pytest.mark.parametrize("role", [Role.LEADER, Role.FOLLOWER])
+def test_a_member_stays_in_touch_during_a_backlog_of_ten_seconds(
+    role: Role, entries: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    state: Any = Slow()
+    rig = Rig("abc", state=state)
+    (rig.lead if role is Role.LEADER else rig.follow)()
+    leader, sent_at = rig.raft.leader, [rig.now]
+    rig.on_send = lambda: sent_at.append(rig.now)
+    monkeypatch.setattr(time, "sleep", lambda seconds: setattr(rig, "now", rig.now + seconds))
+    commands = (encode(Slow.work()),) * (256 // entries)
+    batches = [
+        encode_session_commands(SessionCommands("client", number, 0, commands))
+        for number in range(1, entries + 1)
+    ]
+    if role is Role.LEADER:
+        rig.deliver("c", Forward(tuple(ForwardedProposal(*one) for one in enumerate(batches, 1))))
+        rig.accept()
+    else:
+        log = tuple(entry(index, 1, data) for index, data in enumerate(batches, 2))
+        rig.deliver("b", AppendEntries(1, 1, 1, log[-1].index, log))
+    assert rig.now > sent_at[0] + 10
+    assert max(later - earlier for earlier, later in pairwise([*sent_at, rig.now])) < 0.15
+    rig.wait(0.5)
+    assert (rig.raft.role, rig.raft.leader) == (role, leader)
