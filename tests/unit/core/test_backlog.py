@@ -51,7 +51,7 @@ def test_a_change_before_a_refusal_is_reported_if_nothing_rolls_it_back() -> Non
         refuse(Replica(SeatsWithoutRollback({"A": "ann"})), "B", "A")
 
 
-@pytest.mark.parametrize(("kind", "count"), [(Seats, 1), (SeatsWithoutRollback, 0)])
+@pytest.mark.parametrize("kind, count", [(Seats, 1), (SeatsWithoutRollback, 0)])
 def test_slow_rollbacks_log_their_remedy_once(
     kind: type[Seats], count: int, caplog: pytest.LogCaptureFixture
 ) -> None:

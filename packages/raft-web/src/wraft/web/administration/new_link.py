@@ -426,7 +426,8 @@ class NewLink:
             invites=self._is_private_change(new.kind),
             old_keys=[key for key in old_keys if kind_of(key) is Kind.KEPT],
         )
-        if not new.save(LINK_NOTES, notes):
+        # If this step is being repeated, the notes there may have the key of an even newer link.
+        if new.load(LINK_NOTES, _Notes) == _Notes() and not new.save(LINK_NOTES, notes):
             raise StorageFull("this browser has no space")
         await new.flush()
 
