@@ -42,6 +42,9 @@ WITH_LOGGING = ("driver.", "observability.", "state_machine.state_machine")
 WITH_IMPORTS = ("state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
+WITH_SECRETS = ("state_machine.commands",)
+"""Pure modules that draw ids for a proposer, before the command reaches the algorithm."""
+
 WITH_AWAIT = ("interfaces",)
 """Pure modules that may declare coroutines, which others implement."""
 
@@ -76,6 +79,8 @@ def _may_import(module: str, name: str) -> bool:
             return attribute == "Random"
         case ["ast" | "importlib" | "pathlib" | "sys", *_]:
             return module in WITH_IMPORTS
+        case ["secrets", *_]:
+            return module in WITH_SECRETS
         case ["logging", *_]:
             return module.startswith(WITH_LOGGING)
         case parts:

@@ -38,11 +38,11 @@ class TestTodoState(StateConformance):
 
     def commands(self) -> Sequence[Call[None]]:
         return [
-            TodoState.add("a", "  milk "),
-            TodoState.add("a", "milk again"),
-            TodoState.add("b", "bread"),
-            TodoState.add("c", "x" * MAX_TITLE_LENGTH),
-            TodoState.add("absent", " \u2003 "),
+            TodoState.add("  milk ", id="a"),
+            TodoState.add("milk again", id="a"),
+            TodoState.add("bread", id="b"),
+            TodoState.add("x" * MAX_TITLE_LENGTH, id="c"),
+            TodoState.add(" \u2003 ", id="absent"),
             TodoState.retitle("b", "rye bread"),
             TodoState.retitle("absent", "nothing"),
             TodoState.move("c", "a"),

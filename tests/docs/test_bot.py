@@ -30,10 +30,10 @@ async def test_the_bot_gets_old_and_new_items(
     bot = run_block("how_to/write_a_bot.md", "def main", "bot", monkeypatch)
     cluster = await raft_cluster(size=1, state=items, transport="webrtc")
     node = cluster[0]
-    await node.propose(items.add("milk"))
+    await node.propose(items.add("milk", id="m"))
     async with asyncio.TaskGroup() as tasks:
         running = tasks.create_task(bot.main(cluster.cluster_key, cluster.introducer))
-        await cluster.wait_for(lambda: node.state.items[1].got_by)
-        await node.propose(items.add("bread"))
-        await cluster.wait_for(lambda: node.state.items[2].got_by)
+        await cluster.wait_for(lambda: node.state.items["m"].got_by)
+        await node.propose(items.add("bread", id="b"))
+        await cluster.wait_for(lambda: node.state.items["b"].got_by)
         running.cancel()

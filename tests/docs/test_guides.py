@@ -237,7 +237,7 @@ async def test_the_bot_runs_as_a_program(
 ) -> None:
     items = run_block("tutorials/web_page.md", "class Items", "shopping.state", monkeypatch).Items
     cluster = await raft_cluster(size=1, state=items, transport="webrtc")
-    await cluster[0].propose(items.add("milk"))
+    await cluster[0].propose(items.add("milk", id="m"))
     (tmp_path / "work/shopping").mkdir()
     places = {"KEY": cluster.cluster_key, "ws://127.0.0.1:8000/v1": cluster.introducer}
     for page, part, file in (
@@ -249,4 +249,4 @@ async def test_the_bot_runs_as_a_program(
         (tmp_path / "work" / file).write_text(code)
     reader.open("write_a_bot", places)
     reader.run("python bot.py", "&")
-    await cluster.wait_for(lambda: cluster[0].state.items[1].got_by)
+    await cluster.wait_for(lambda: cluster[0].state.items["m"].got_by)

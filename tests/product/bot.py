@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
-from secrets import randbits
 from typing import Any
 
 from tests.product.versions import Version
@@ -31,9 +30,7 @@ class Bot:
                 text = await self.orders.get()
                 with suppress(RaftError):
                     if text:
-                        await member.node.propose(
-                            type(state).add(text if is_todo else randbits(48), text)
-                        )
+                        await member.node.propose(type(state).add(text))
                         self._on_saved(text)
                     else:
                         items = await member.node.read(lambda s: s.todos if is_todo else s.slots)

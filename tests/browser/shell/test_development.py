@@ -148,14 +148,14 @@ def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, 
     alert = error(page, "NameError: name 'nothing'")
     expect(alert).to_contain_text("src/groceries/page.py, line 16")
 
-    app.edit("state.py", "self.last += 1", "self.last += context.amount")
+    app.edit("state.py", "Item(text.strip())", "Item(context.amount)")
     app.edit("page.py", 'h1("Groceries"', 'h1("Next"')
     expect(page.get_by_role("heading", name="Next")).to_be_visible()
     expect(alert).to_be_hidden()
     add(page, "bread")
     alert = error(page, "AttributeError")
-    expect(alert).to_contain_text("src/groceries/state.py, line 29")
-    expect(alert).to_contain_text("self.last += context.amount")
+    expect(alert).to_contain_text("src/groceries/state.py, line 28")
+    expect(alert).to_contain_text("Item(context.amount)")
 
 
 def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> None:
@@ -199,13 +199,13 @@ def test_mistakes_of_the_state_are_shown_immediately(context: BrowserContext, ap
     page.goto(app.url_alone)
     add(page, "rye bread")
     alert = error(page, "depends on the order of a set")
-    expect(alert).to_contain_text("src/groceries/state.py, line 30")
+    expect(alert).to_contain_text("src/groceries/state.py, line 28")
 
     app.edit("state.py", '" ".join(set(text.split()))', 'text + str(__import__("time").time())')
-    expect(error(page, "src/groceries/state.py, line 30 reads the clock")).to_be_visible()
+    expect(error(page, "src/groceries/state.py, line 28 reads the clock")).to_be_visible()
 
     app.edit("state.py", ' + str(__import__("time").time())', "")
     # After a reload, the first view may come before the command is applied again.
-    mistake = 'state.items and setattr(state, "last", 7) or '
+    mistake = "state.items.clear() or "
     app.edit("page.py", 'h1("Groceries"', f'h1({mistake}"Groceries"')
-    expect(error(page, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
+    expect(error(page, "Items.items has the keys [], but")).to_be_visible()

@@ -1,6 +1,5 @@
 """People use a plan."""
 
-from itertools import count
 from pathlib import Path
 
 import pytest
@@ -13,15 +12,12 @@ from wraft.web.testing import Visit
 
 
 @pytest.fixture
-def visit(monkeypatch: pytest.MonkeyPatch) -> Visit[Plan]:
+def visit() -> Visit[Plan]:
     """A plan to which Ola has added two slots."""
-    numbers = count(1)
-    monkeypatch.setattr("booking.page.randbits", lambda _: next(numbers))
     visit = Visit(app)
     ola = visit.open("Ola")
-    for label in ("Ladder", "Drill"):
-        ola.fill("New slot", label)
-        ola.click("Add")
+    ola.room.do.add("Ladder", id="1")
+    ola.room.do.add("Drill", id="2")
     return visit
 
 
@@ -40,7 +36,7 @@ def test_the_first_take_asks_for_a_name_and_takes_nothing_without_one(visit: Vis
 def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan], name: str) -> None:
     visit.open("Ada").click("Take: Ladder")
     with pytest.raises(Refused, match="Ada was faster: Ladder is taken"):
-        visit.replica.propose(Plan.take(1, name), sender="Ben")
+        visit.replica.propose(Plan.take("1", name), sender="Ben")
 
 
 @pytest.mark.parametrize("who, action", [("Ada", "Give back"), ("Ben", "Free it")])
@@ -49,13 +45,13 @@ def test_a_slot_is_freed_after_a_question(visit: Visit[Plan], who: str, action: 
     people["Ada"].click("Take: Ladder")
     people[who].click(f"{action}: Ladder")
     assert people[who].questions == ["Ada has Ladder."]
-    assert visit.state.slots[1] == Slot("Ladder")
+    assert visit.state.slots["1"] == Slot("Ladder")
 
 
 def test_a_slot_that_has_another_holder_meanwhile_is_not_freed(visit: Visit[Plan]) -> None:
     visit.open("Ben").click("Take: Ladder")
-    visit.replica.propose(Plan.free(1, "Ada"), sender="Ada")
-    assert visit.state.slots[1].name == "Ben"
+    visit.replica.propose(Plan.free("1", "Ada"), sender="Ada")
+    assert visit.state.slots["1"].name == "Ben"
 
 
 def test_only_the_organiser_removes_slots(visit: Visit[Plan]) -> None:
@@ -64,24 +60,24 @@ def test_only_the_organiser_removes_slots(visit: Visit[Plan]) -> None:
     ada.click("Add")
     assert "✕" not in ada.text
     with pytest.raises(Refused, match="Only the organiser"):
-        visit.replica.propose(Plan.remove(1), sender="Ada")
+        visit.replica.propose(Plan.remove("1"), sender="Ada")
     visit.windows[0].click("Remove: Ladder")
     visit.open("Ben", as_owner=True).click("Remove: Drill")
-    assert list(visit.state.slots) == [3]
+    assert list(visit.state.slots.values()) == [Slot("Saw")]
 
 
 def test_a_slot_that_was_taken_meanwhile_is_not_removed(visit: Visit[Plan]) -> None:
     visit.open("Ada").click("Take: Ladder")
     with pytest.raises(Refused, match="Ada has taken Ladder meanwhile"):
-        visit.replica.propose(Plan.remove(1), sender="Ola", is_owner=True)
+        visit.replica.propose(Plan.remove("1"), sender="Ola", is_owner=True)
     assert [slot.label for slot in visit.state.slots.values()] == ["Ladder", "Drill"]
 
 
 def test_a_removed_slot_cannot_be_taken_also_after_another_was_added(visit: Visit[Plan]) -> None:
     visit.windows[0].click("Remove: Drill")
-    visit.replica.propose(Plan.add(3, "Saw"), sender="Ola")
+    visit.replica.propose(Plan.add("Saw"), sender="Ola")
     with pytest.raises(Refused, match="removed"):
-        visit.replica.propose(Plan.take(2, "Ada"), sender="Ada")
+        visit.replica.propose(Plan.take("2", "Ada"), sender="Ada")
 
 
 def test_texts_are_trimmed_and_limited(visit: Visit[Plan]) -> None:
@@ -98,7 +94,9 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
     visit: Visit[Plan],
 ) -> None:
     visit.open("Ada").click("Take: Drill")
-    other = Plan("Hut", {1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill", "b", "Bo"), 3: Slot("Saw")})
+    other = Plan(
+        "Hut", {"1": Slot("Ladder", "b", "Bo"), "2": Slot("Drill", "b", "Bo"), "3": Slot("Saw")}
+    )
     for _, command in list(missing_items(visit.state, other)):
         if command is not None:
             visit.replica.propose(command)

@@ -24,7 +24,7 @@ def visit() -> Visit[TodoState]:
     """A list with the items A, B and C, of which B is completed."""
     visit = Visit(app)
     for title in "ABC":
-        visit.replica.propose(TodoState.add(title.lower(), title))
+        visit.replica.propose(TodoState.add(title, id=title.lower()))
     visit.replica.propose(TodoState.set_completed("b", completed=True))
     return visit
 
@@ -315,7 +315,7 @@ def test_changes_that_wait_are_marked_and_shown_with_any_filter(ann: Page, ben: 
     add(ann, "D")
     edit(ann, "A", "X")
     add(ben, "E")
-    assert items(ann) == "X~ B+ C E D~"
+    assert items(ann) == "X~ B+ C D~"
     assert "D waiting…" in ann.text
     ann.click("Completed")
     assert items(ann) == "X~ B+ D~"

@@ -10,7 +10,7 @@ from todo.state import CHANGED, DELETED, MAX_TITLE_LENGTH, Todo, TodoState, trim
 from wraft.core import Call, Refused
 from wraft.testing import Replica
 
-THREE = [TodoState.add(key, title) for key, title in zip("abc", "ABC", strict=True)]
+THREE = [TodoState.add(title, id=key) for key, title in zip("abc", "ABC", strict=True)]
 TOO_LONG = "x" * (MAX_TITLE_LENGTH + 1)
 
 
@@ -34,8 +34,8 @@ DONE = TodoState.set_completed("b", completed=True)
 @pytest.mark.parametrize(
     "commands, expected",
     [
-        ([TodoState.add("0", " \tx  y\u00a0\ufeff")], "A B+ C x  y"),
-        ([TodoState.add("b", "again")], "A B+ C"),
+        ([TodoState.add(" \tx  y\u00a0\ufeff", id="0")], "A B+ C x  y"),
+        ([TodoState.add("again", id="b")], "A B+ C"),
         ([TodoState.retitle("b", " x ")], "A x+ C"),
         ([TodoState.retitle("b", "x", old="B")] * 2, "A x+ C"),
         ([TodoState.set_completed("b", completed=False)], "A B C"),
@@ -63,10 +63,10 @@ def test_commands_change_the_list(commands: list[Call[None]], expected: str) -> 
 @pytest.mark.parametrize(
     "command, reason",
     [
-        (TodoState.add("", "milk"), "An id has 1 to 32 characters"),
-        (TodoState.add("d" * 33, "milk"), "An id has 1 to 32 characters"),
-        (TodoState.add("d", "\u3000\n"), "cannot be empty"),
-        (TodoState.add("d", TOO_LONG), "at most 500 characters; this one has 501"),
+        (TodoState.add("milk", id=""), "An id has 1 to 32 characters"),
+        (TodoState.add("milk", id="d" * 33), "An id has 1 to 32 characters"),
+        (TodoState.add("\u3000\n", id="d"), "cannot be empty"),
+        (TodoState.add(TOO_LONG, id="d"), "at most 500 characters; this one has 501"),
         (TodoState.retitle("a", " "), "cannot be empty"),
         (TodoState.retitle("a", TOO_LONG), "at most 500"),
         (TodoState.retitle("a", "mine", old="what it was"), CHANGED),
@@ -83,7 +83,7 @@ def test_a_bad_command_is_refused_with_a_sentence(command: Call[None], reason: s
 
 def test_the_longest_title_counts_characters_without_the_blanks_around_it() -> None:
     longest = "\N{GRINNING FACE}" * MAX_TITLE_LENGTH
-    assert after(TodoState.add("d", f" {longest} ")).todos["d"] == Todo(longest)
+    assert after(TodoState.add(f" {longest} ", id="d")).todos["d"] == Todo(longest)
 
 
 ids = st.sampled_from(["a", "b", "d", ""])  # few, so that commands meet
@@ -91,7 +91,7 @@ texts = st.sampled_from(["A", " milk\t", " ", TOO_LONG]) | st.text()
 commands = st.builds(
     lambda key, other, text, done: st.sampled_from(
         [
-            TodoState.add(key, text),
+            TodoState.add(text, id=key),
             TodoState.retitle(key, text, "A" if done else None),
             TodoState.set_completed(key, done),
             TodoState.remove(key),

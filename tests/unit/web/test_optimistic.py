@@ -92,12 +92,14 @@ async def test_a_timer_only_command_is_not_queued(room: Room[Battle]) -> None:
 
 
 def test_changes_that_were_held_back_are_shown_once_they_are_applied() -> None:
-    ann = Visit(APP).open("Ann")
+    visit = Visit(APP)
+    ann = visit.open("Ann")
     ann.go_offline()
+    visit.open("Ben").room.do.say("theirs")
     ann.room.do.salvo()
     ann.room.do.say("after")
     assert ann.text == ""
     ann.go_online()
     ann.go_offline()
     ann.room.do.say("later")
-    assert ann.text == "salvo HIT after later"
+    assert ann.text == "theirs salvo HIT after later"

@@ -57,6 +57,7 @@ def test_the_guide_runs() -> None:
     for block in blocks_of((ROOT / "docs/how_to/write_a_page.md").read_text()):
         exec(block.code, names)
     names["test_only_the_author_changes_a_note"]()
+    names["test_an_offline_edit_reaches_the_right_note"]()
     names["test_the_egg_is_ready_after_three_minutes"]()
 
 

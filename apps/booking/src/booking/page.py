@@ -1,7 +1,6 @@
 """Renders the plan. Each slot is a card with one button."""
 
 from collections.abc import Iterator
-from secrets import randbits
 
 from booking.state import MAX_LENGTH, Plan, Slot
 from wraft.web import App, Room
@@ -14,31 +13,31 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
     hint, example = "Who takes what?", "A seat, a tool, a time"
     name = h.input(value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title")
     entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
-    form = h.form(entry, h.button("Add"), on_submit=lambda label: room.do.add(randbits(48), label))
+    form = h.form(entry, h.button("Add"), on_submit=room.do.add)
     empty = "Name the plan, add what people can take, then invite them."
     return h.main(
         h.h1((h.span(plan.title, aria_hidden="true"), name) if room.can_write else plan.title),
-        h.ul((card(room, number, slot) for number, slot in plan.slots.items()), class_="slots"),
+        h.ul((card(room, id, slot) for id, slot in plan.slots.items()), class_="slots"),
         not plan.slots and h.p(empty if room.can_write else "The plan is still empty."),
         room.can_write and form,
         class_="booking",
     )
 
 
-def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
+def card(room: Room[Plan], id: str, slot: Slot) -> h.Element:
     """Show a slot."""
 
     async def take_or_free() -> None:
         if not slot.holder and await room.ask_name():
-            room.do.take(number, room.me.name)
+            room.do.take(id, room.me.name)
         elif slot.holder and await room.confirm(f"{slot.name} has {slot.label}.", action):
-            room.do.free(number, slot.holder)
+            room.do.free(id, slot.holder)
 
     async def remove() -> None:
         if await room.confirm(f"Remove {slot.label} for everybody?", "Remove"):
-            room.do.remove(number)
+            room.do.remove(id)
 
-    mine, saved = slot.holder == room.me.id, room.state.slots.get(number)
+    mine, saved = slot.holder == room.me.id, room.state.slots.get(id)
     look = "waiting" if slot != saved else "mine" if mine else "taken" if slot.holder else "free"
     labels = {"waiting": "waiting…", "mine": f"Yours, as {slot.name}", "free": "Free"}
     holder = labels.get(look, slot.name)
@@ -47,17 +46,17 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
     if look == "free" and room.is_owner:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))
     texts = h.strong(slot.label), h.div(holder, class_="holder", aria_live="polite")
-    return h.li(texts, buttons if saved and room.can_write else None, key=number, class_=look)
+    return h.li(texts, buttons if saved and room.can_write else None, key=id, class_=look)
 
 
 def missing_items(plan: Plan, other: Plan) -> Iterator[tuple[str, object]]:
     """Yield what only `other` has. A newer title or booking is not replaced."""
     if other.title not in ("", plan.title):
         yield f"Title: {other.title}", None if plan.title else Plan.rename(other.title)
-    for number, slot in other.slots.items():
-        if (now := plan.slots.get(number)) is None or slot.holder not in ("", now.holder):
+    for id, slot in other.slots.items():
+        if (now := plan.slots.get(id)) is None or slot.holder not in ("", now.holder):
             text = f"{slot.label}: {slot.name}" if slot.holder else slot.label
-            yield text, None if now and now.holder else Plan.restore(number, slot)
+            yield text, None if now and now.holder else Plan.restore(id, slot)
 
 
 app = App(Plan, view, missing_items=missing_items)

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.core import Context, Refused, command
+from wraft.core import NEW_ID, Context, Refused, command
 
 MAX_LENGTH = 80
 
@@ -19,38 +19,38 @@ class Plan(Struct):
     """The replicated state. Its owners are the organisers."""
 
     title: str = ""
-    slots: dict[int, Slot] = {}  # by a random number, which also identifies it after a restore
+    slots: dict[str, Slot] = {}
 
     @command
     def rename(self, context: Context, title: str) -> None:
         self.title = title.strip()[:MAX_LENGTH]
 
     @command
-    def add(self, context: Context, number: int, label: str) -> None:
+    def add(self, context: Context, label: str, id: str = NEW_ID) -> None:
         if label.strip():
-            self.slots.setdefault(number, Slot(label.strip()[:MAX_LENGTH]))
+            self.slots.setdefault(id, Slot(label.strip()[:MAX_LENGTH]))
 
     @command
-    def restore(self, context: Context, number: int, slot: Slot) -> None:
-        if not self.slots.setdefault(number, slot).holder:
-            self.slots[number] = slot
+    def restore(self, context: Context, id: str, slot: Slot) -> None:
+        if not self.slots.setdefault(id, slot).holder:
+            self.slots[id] = slot
 
     @command
-    def take(self, context: Context, number: int, name: str) -> None:
-        if (slot := self.slots.get(number)) is None:
+    def take(self, context: Context, id: str, name: str) -> None:
+        if (slot := self.slots.get(id)) is None:
             raise Refused("What you wanted to take has been removed.")
         if slot.holder not in ("", context.sender):
             raise Refused(f"{slot.name} was faster: {slot.label} is taken.")
-        self.slots[number] = Slot(slot.label, context.sender, name[:MAX_LENGTH])
+        self.slots[id] = Slot(slot.label, context.sender, name[:MAX_LENGTH])
 
     @command
-    def free(self, context: Context, number: int, holder: str) -> None:
-        if (slot := self.slots.get(number)) and slot.holder == holder:  # not a later holder's
-            self.slots[number] = Slot(slot.label)
+    def free(self, context: Context, id: str, holder: str) -> None:
+        if (slot := self.slots.get(id)) and slot.holder == holder:  # not a later holder's
+            self.slots[id] = Slot(slot.label)
 
     @command
-    def remove(self, context: Context, number: int) -> None:
+    def remove(self, context: Context, id: str) -> None:
         if not context.is_owner:
             raise Refused("Only the organiser can remove slots.")
-        if (slot := self.slots.pop(number, None)) and slot.holder:
+        if (slot := self.slots.pop(id, None)) and slot.holder:
             raise Refused(f"{slot.name} has taken {slot.label} meanwhile, so it stays.")

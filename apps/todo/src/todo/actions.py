@@ -2,7 +2,6 @@
 
 import asyncio
 import importlib
-import secrets
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -52,17 +51,12 @@ class Window:
     dragging: bool = False  # `rows` stay as they are, because SortableJS moves their nodes
 
 
-def new_id() -> str:
-    """Generate an id for a new item."""
-    return secrets.token_hex(8)
-
-
 def add(room: Room[TodoState], title: str) -> None:
     """Add an item. A title that is too long stays in the input."""
     window, added = room.local(Window), trim(title)
     window.typed = title if too_long(title) else ""
     if added and not window.typed:
-        room.do.add(new_id(), added)
+        room.do.add(added)
         window.added = [added]
         _clear_later(room, ADDED_FOR, window.added)
 
@@ -73,9 +67,11 @@ def paste(room: Room[TodoState], event: Any) -> None:
     titles = [trim(line) for line in lines if trim(line)]
     if len(titles) < 2:
         return
-    added = {new_id(): Todo(title) for title in titles if not too_long(title)}
-    for id, todo in added.items():
-        room.do.add(id, todo.title)
+    before = set(room.optimistic_state.todos)
+    for title in titles:
+        if not too_long(title):
+            room.do.add(title)
+    added = {id: todo for id, todo in room.optimistic_state.todos.items() if id not in before}
     event.preventDefault()
     if added:
         commands = [TodoState.remove_all(batch) for batch in batches(added)]

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.core import Context, Refused, command
+from wraft.core import NEW_ID, Context, Refused, command
 
 MAX_ID_LENGTH = 32
 MAX_NAME_LENGTH = 50
@@ -37,11 +37,8 @@ class TodoState(Struct):
     name: str = ""
 
     @command
-    def add(self, context: Context, id: str, title: str) -> None:
-        """Append an item, unless the list has its id.
-
-        The sender draws the id, so that it can change the item while this command still waits.
-        """
+    def add(self, context: Context, title: str, id: str = NEW_ID) -> None:
+        """Append an item, unless the list has its id."""
         self.todos.setdefault(_checked_id(id), Todo(_checked(title)))
 
     @command

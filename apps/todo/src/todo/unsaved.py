@@ -63,7 +63,7 @@ def forget(room: Room[TodoState], id: str) -> bool:
 def retry(room: Room[TodoState], id: str, title: str) -> None:
     """Send a text instead of the refused ones, adding the item if the list lacks it."""
     forget(room, id)
-    (room.do.retitle if id in room.optimistic_state.todos else room.do.add)(id, title)
+    (room.do.retitle if id in room.optimistic_state.todos else room.do.add)(id=id, title=title)
 
 
 def _error(error: RaftError | None, theirs: Todo) -> str:

@@ -11,10 +11,11 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Player, Table
-from wraft.core import Call, Context, InvalidState, Refused, UnsupportedVersion, command
+from wraft.core import NEW_ID, Call, Context, InvalidState, Refused, UnsupportedVersion, command
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.testing import Replica, check_state
+from wraft.testing.conformance import StateConformance
 
 
 class Notes(Struct):
@@ -213,3 +214,34 @@ def test_timers_other_commands_and_the_suite_run_a_timer_only_command() -> None:
     bell.advance(1)
     assert bell.state.rings == 2
     check_state(Bell, Bell.ring())  # It fails if the command has no effect.
+
+
+class Tags(Struct):
+    ids: list[str] = []
+
+    @command
+    def add(self, context: Context, key: str = NEW_ID) -> None:
+        self.ids.append(key)
+
+    @command
+    def add_more(self, context: Context) -> None:
+        self.add(context, "given")
+        self.add(context)
+        context.call_at(context.now, Tags.add)
+
+
+class TestNewIds(StateConformance):
+    def make(self) -> Tags:
+        return Tags()
+
+    def commands(self) -> list[Any]:
+        return [Tags.add(), Tags.add_more(), Tags.add_more(), Tags.add(key=NEW_ID)]
+
+    def test_ids_are_unique_and_travel_in_the_command(self) -> None:
+        tags, calls = Replica(Tags()), self.commands()
+        for call in calls:
+            tags.propose(call)
+        assert tags.state.ids[:2] == [calls[0].key, "given"]
+        assert len(set(tags.state.ids) - {"given"}) == 6
+        with pytest.raises(UnsupportedVersion, match="missing required field `key`"):
+            tags.machine.decode_command(msgspec.msgpack.encode({"type": "add"}))

@@ -54,7 +54,7 @@ class OwnSnapshots:
     "state, part",
     [
         (TodoState({"b": Todo("Käse", completed=True), "a": Todo("🥛")}, 7, "Shop"), "state"),
-        (Plan("Tools", {3: Slot("Saw", "a", "Ada")}), "state"),
+        (Plan("Tools", {"3": Slot("Saw", "a", "Ada")}), "state"),
         (Numbers([0.1]), "state"),
         (Numbers([inf]), "snapshot"),
         (Limit(inf), "snapshot"),  # JSON makes it null, which is also valid here.

@@ -5,5 +5,5 @@
 # isort: skip_file
 # mypy: ignore-errors
 RELEASES = [  # hash, State, checksum
-    ('f8fbff1933586bd5', 'booking.state:Plan', '23410d00eeda3be6'),  # r1
+    ('218bb65a7c9baa3a', 'booking.state:Plan', 'a64a3130ffe93122'),  # r1
 ]

@@ -5,5 +5,5 @@
 # isort: skip_file
 # mypy: ignore-errors
 RELEASES = [  # hash, State, checksum
-    ('3709cb76b8b5404f', 'todo.state:TodoState', '2e92befe0b9431eb'),  # r1
+    ('99875bf33765db3a', 'todo.state:TodoState', 'b0fe22690debd59a'),  # r1
 ]

@@ -48,7 +48,7 @@ from wraft.core.interfaces import (
     Transport,
     VersionedState,
 )
-from wraft.core.state_machine.commands import Call, command
+from wraft.core.state_machine.commands import NEW_ID, Call, command
 from wraft.core.types import NodeId, Role, is_keeper, name_of
 
 if TYPE_CHECKING:
@@ -82,6 +82,7 @@ else:
 
 
 __all__ = [
+    "NEW_ID",
     "PROCESS",
     "Admin",
     "BlockingNode",

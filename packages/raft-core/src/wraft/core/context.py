@@ -163,6 +163,8 @@ class Context:
         """
         if not isfinite(when):
             raise ValueError(f"when is {when}, but must be seconds since 1970")
+        if fill_ids := getattr(command, "fill_ids", None):
+            fill_ids(args, kwargs, self)
         timer = self._next_timer
         self.timers[timer] = float(when), command(*args, **kwargs)
         self._next_timer += 1

@@ -18,6 +18,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Iterable, Iterator
+from copy import deepcopy
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
@@ -159,12 +160,15 @@ class Window(Generic[T]):
         self._fire(self._usable(label, near), kind, None, event)
 
     def go_offline(self) -> None:
-        """Keep this person's commands pending. A handler that awaits one stops at that point."""
-        self._room.is_offline = True
+        """Stop receiving other people's changes, and keep this person's commands pending.
+
+        A handler that awaits a command stops at that point.
+        """
+        self._room.offline_copy = deepcopy(self._room.contents)
 
     def go_online(self) -> None:
         """Reconnect, and apply the pending commands."""
-        self._room.is_offline = False
+        self._room.offline_copy = None
         for change in self._room.changes:
             if change.error is None:
                 self._room.apply(change)
@@ -397,7 +401,7 @@ class _Room:
     """A `wraft.web.Room`, which documents the methods."""
 
     can_write = True
-    is_offline = False
+    offline_copy: Contents | None = None
     changes: tuple[_Change, ...] = ()
 
     def __init__(
@@ -421,15 +425,19 @@ class _Room:
         return [room for room in rooms if room is not self]
 
     @property
+    def contents(self) -> Contents:
+        replica = self._visit.replica
+        return self.offline_copy or Contents(replica.state, replica.machine.timeline)
+
+    @property
     def state(self) -> Any:
-        return self._visit.state
+        return self.contents.state
 
     @property
     def optimistic_state(self) -> Any:
         machine, now = self._visit.replica.machine, self._visit.replica.now
         guess = partial(Guess, self.me.id, now, machine.version, is_owner=self.is_owner)
-        base = Contents(self.state, machine.timeline)
-        return self._optimistic.of(base, self.changes, guess).state
+        return self._optimistic.of(self.contents, self.changes, guess).state
 
     @property
     def status(self) -> NoReturn:
@@ -444,7 +452,7 @@ class _Room:
         self._visit.replica.machine.encode_command(command)  # Validate it even while offline.
         change = _Change(command)
         self.changes += (change,)
-        return _Answer(error=_Pending()) if self.is_offline else self.apply(change)
+        return _Answer(error=_Pending()) if self.offline_copy else self.apply(change)
 
     def apply(self, change: _Change) -> _Answer:
         try:

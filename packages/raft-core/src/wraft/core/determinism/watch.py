@@ -21,7 +21,8 @@ from msgspec import Struct
 
 _CLOCK: Final = "reads the clock, which differs between members. Use context.now"
 _RANDOM: Final = (
-    "uses random numbers that differ between members. Use context.random; for ids, count in a field"
+    "uses random numbers that differ between members. Use context.random, or for an id, give the "
+    "command the parameter `id: str = NEW_ID`"
 )
 _POP: Final = (
     "takes an arbitrary item with set.pop(), which differs between members. Use min(...) and remove"

@@ -10,16 +10,19 @@ import inspect
 from collections.abc import Awaitable, Callable, Mapping
 from copy import deepcopy
 from functools import cached_property, partial, update_wrapper
+from secrets import randbelow
 from typing import (
     TYPE_CHECKING,
     Any,
     ClassVar,
     Concatenate,
+    Final,
     Generic,
     NoReturn,
     ParamSpec,
     Protocol,
     TypeVar,
+    cast,
     get_type_hints,
     overload,
 )
@@ -40,6 +43,9 @@ _FORWARD_REFERENCES: dict[str, Any] = (
     else {}
 )
 """``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
+
+NEW_ID: Final = cast("str", object())
+"""The default of a parameter that gets a unique id each time its command is created."""
 
 
 class Call(msgspec.Struct, Generic[R_co], frozen=True):
@@ -105,6 +111,8 @@ class CommandMethod(Generic[P, R]):
                 raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
             if parameter.name == "state_version":
                 raise self._invalid("cannot take state_version: give it another name")
+        self._ids = {one.name: n for n, one in enumerate(parameters[2:]) if one.default is NEW_ID}
+        """The position of each parameter whose default is ``NEW_ID``."""
         self._positional = [p.name for p in parameters[2:] if p.kind is not p.KEYWORD_ONLY]
         self._defaults = {p.name: p.default for p in parameters[2:] if p.default is not p.empty}
         self._since = since
@@ -112,7 +120,7 @@ class CommandMethod(Generic[P, R]):
             if type(version) is not int or version < 0:
                 raise self._invalid(f"has since={since!r}, but a version is a whole number")
             known = self._signature.parameters.get(name)
-            if name and (known is None or known.default is known.empty):
+            if name and (known is None or known.default in (known.empty, NEW_ID)):
                 raise self._invalid(f"has since={since!r}, but no parameter {name} with a default")
 
     def __set_name__(self, owner: type, name: str) -> None:
@@ -127,6 +135,8 @@ class CommandMethod(Generic[P, R]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
         """Return the command as a value. :raises TypeError: the arguments do not match."""
+        if self._ids:
+            self.fill_ids(args, kwargs)
         arguments = dict(zip(self._positional, args, strict=False), **kwargs)
         if len(arguments) != len(args) + len(kwargs):
             self._check_arguments(args, kwargs)
@@ -147,6 +157,15 @@ class CommandMethod(Generic[P, R]):
         except TypeError as error:
             raise TypeError(f"{self._title}({', '.join(self._names)}): {error}") from None
 
+    def fill_ids(
+        self, args: tuple[Any, ...], kwargs: dict[str, Any], context: Context | None = None
+    ) -> None:
+        """Add omitted ids to ``kwargs``. Inside a command, all members must draw the same ones."""
+        for name, position in self._ids.items():
+            if position >= len(args) and kwargs.get(name, NEW_ID) is NEW_ID:
+                draw = randbelow if context is None else context.random.randrange
+                kwargs[name] = f"{draw(2**64):016x}"
+
     def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
         context = args[0] if args else kwargs.get(self._context)
         if not isinstance(context, Context):
@@ -156,6 +175,8 @@ class CommandMethod(Generic[P, R]):
             )
         if not self._optimistic and isinstance(context, Guess):
             raise NotOptimistic
+        if self._ids:
+            self.fill_ids(args[1:], kwargs, context)
         return self.function(state, *args, **kwargs)
 
     def apply(self, state: object, call: Call[R], context: Context) -> R:
@@ -172,7 +193,7 @@ class CommandMethod(Generic[P, R]):
         fields: list[Any] = []
         for name, parameter in self._signature.parameters.items():
             default = parameter.default
-            if default is parameter.empty:
+            if default is parameter.empty or default is NEW_ID:  # Decoding must not invent an id.
                 fields.append((name, self._hints[name]))
             elif default.__hash__ is None and default not in ([], {}, set()):
                 copy = msgspec.field(default_factory=partial(deepcopy, default))
@@ -292,6 +313,7 @@ def command(method: Any = None, /, **options: Any) -> Any:
 
     Annotate the parameters and result with types that msgspec can encode. The log stores the names
     of the method and its parameters, so do not rename them. Parameters added later need a default.
+    A command that creates an item takes its id as ``id: str = NEW_ID``.
 
     :param since: the ``state_version`` that introduced this command, or the version that introduced
         each later parameter: ``since={"note": 2}``

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from math import inf
 from typing import Any, Final, TypeAlias
 
@@ -45,7 +46,7 @@ class StateConformance:
         raise NotImplementedError("define how to create your state: def make(self) -> State")
 
     def commands(self) -> Sequence[Any]:
-        """Return the commands to apply, in log order. Every call must return the same ones.
+        """Return the commands to apply, in log order.
 
         Include every kind of command, some invalid ones, and some that depend on earlier ones.
         """
@@ -57,7 +58,7 @@ class StateConformance:
         Commands are one second apart. Timers fire only in the nondeterminism test; for the other
         tests, list the timers' commands explicitly, with the sender "".
         """
-        command = self.commands()[number]
+        command = self._commands[number]
         return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
 
     def encode(self, state: State[Any, Any]) -> bytes:
@@ -76,7 +77,7 @@ class StateConformance:
         self._types()
 
     def test_commands_can_be_encoded(self) -> None:
-        for command, decoded in zip(self.commands(), self._decoded(), strict=True):
+        for command, decoded in zip(self._commands, self._decoded(), strict=True):
             assert type(decoded) is type(command), f"{command!r} was decoded as {decoded!r}"
             assert decoded == command, f"{command!r} was decoded as {decoded!r}"
 
@@ -122,7 +123,7 @@ class StateConformance:
         one, other = self.make(), self.make()
         first = [self._apply(one, command, n) for n, command in enumerate(self._decoded())]
         second = [self._apply(other, command, n) for n, command in enumerate(self._decoded())]
-        for command, result, another in zip(self.commands(), first, second, strict=True):
+        for command, result, another in zip(self._commands, first, second, strict=True):
             assert result == another, (
                 f"{command!r} had the result {result!r}, and {another!r} on another member"
             )
@@ -186,6 +187,10 @@ class StateConformance:
 
     # --- helpers ----------------------------------------------------------------------------------
 
+    @cached_property
+    def _commands(self) -> Sequence[Any]:
+        return self.commands()  # Only once, because each call draws new ids.
+
     def _difference(self, one: State[Any, Any], other: State[Any, Any]) -> str | None:
         """Describe where two states differ. Equal sets may encode in different orders."""
         if self.encode(one) == self.encode(other):
@@ -207,7 +212,7 @@ class StateConformance:
         """Return new copies of the commands, as a member gets them from its log."""
         command_type, _ = self._types()
         machine = StateMachine(self.make())
-        commands = self.commands()
+        commands = self._commands
         assert commands, "commands() returned none"
         try:
             log = [machine.own.encode_command(command, for_timer=True) for command in commands]

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.core import Context, Refused, command
+from wraft.core import NEW_ID, Context, Refused, command
 
 
 class Item(Struct):
@@ -18,13 +18,16 @@ class Items(Struct):
     the sender (`sender`, `is_owner`), the time and random numbers.
     """
 
-    items: dict[int, Item] = {}
-    last: int = 0
+    items: dict[str, Item] = {}
 
     @command
-    def add(self, context: Context, text: str) -> None:
-        """Add an item to the end of the list."""
+    def add(self, context: Context, text: str, id: str = NEW_ID) -> None:
+        """Append an item. `NEW_ID` gives it a unique id, even while its sender is offline."""
         if not text.strip():
             raise Refused("Type something first.")
-        self.last += 1
-        self.items[self.last] = Item(text.strip())
+        self.items[id] = Item(text.strip())
+
+    @command
+    def remove(self, context: Context, id: str) -> None:
+        """Remove an item, unless somebody else already has."""
+        self.items.pop(id, None)

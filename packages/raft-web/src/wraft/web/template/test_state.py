@@ -6,7 +6,7 @@ from wraft.web.template.state import Items
 
 def test_all_windows_get_the_same_state() -> None:
     """List every command here, to detect nondeterminism such as clocks or global variables."""
-    check_state(Items, Items.add("milk"), Items.add(""), Items.add("bread"))
+    check_state(Items, Items.add("milk"), Items.add("bread", id="b"), Items.remove("b"))
 
 
 def test_new_items_come_last() -> None:

@@ -5,7 +5,7 @@
 # isort: skip_file
 # mypy: ignore-errors
 from msgspec import Struct
-from wraft.core import Context, Refused, command
+from wraft.core import NEW_ID, Context, Refused, command
 MAX_ID_LENGTH = 32
 MAX_NAME_LENGTH = 50
 MAX_TITLE_LENGTH = 500
@@ -22,7 +22,7 @@ class TodoState(Struct):
     name: str = ''
 
     @command
-    def add(self, context: Context, id: str, title: str) -> None:
+    def add(self, context: Context, title: str, id: str=NEW_ID) -> None:
         self.todos.setdefault(_checked_id(id), Todo(_checked(title)))
 
     @command
