@@ -104,7 +104,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     context: BrowserContext, app: App
 ) -> None:
     page = context.new_page()
-    page.goto(app.url)
+    page.goto(app.url.replace("wraft-web.localhost", "localhost"))
     first, last = window(page, 0), window(page, 2)
     add(first, "milk")
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()

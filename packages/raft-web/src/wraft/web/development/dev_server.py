@@ -21,6 +21,7 @@ from http import HTTPStatus
 from importlib import resources
 from pathlib import Path
 from typing import Final
+from urllib.parse import urlsplit
 
 import msgspec
 from websockets.http11 import Request
@@ -212,7 +213,14 @@ def _digest(*contents: bytes) -> str:
 def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
     if request.path == "/dev/events":
         return _events(site)
+    host = urlsplit(f"//{request.headers.get('Host', '')}")
+    if urlsplit(request.path).path == "/" and host.hostname != _SITE:
+        return _redirect(f"http://{_SITE}:{host.port or 80}/")
     return Site(site.folder, site.files, _HOSTS)(request)
+
+
+async def _redirect(url: str) -> AsyncGenerator[bytes, None]:
+    yield response_head(HTTPStatus.FOUND, {"Location": url, "Content-Length": "0"})
 
 
 async def _events(site: DevSite) -> AsyncGenerator[bytes, None]:
