@@ -29,6 +29,7 @@ IMPURE = (
     "clients",
     "memory",
     "determinism.__init__",
+    "determinism.constants",
     "determinism.set_order",
     "determinism.values",
     "determinism.watch",

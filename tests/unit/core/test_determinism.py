@@ -33,6 +33,12 @@ from wraft.testing import Replica, check_state
 NAMES = ["ann", "ben", "cem", "dan"]
 LOG: list[str] = []
 GENERATOR = random.Random(1)
+STARTED = datetime.now(UTC)
+YEAR = STARTED.year
+
+
+class Ticket(Struct):
+    code: str = uuid.uuid4().hex
 
 
 class Note(Struct):
@@ -166,6 +172,18 @@ class Game:
         self.order.append(context.sender)
 
     @command
+    def constant(self, context: Context) -> int:
+        return YEAR
+
+    @command
+    def default(self, context: Context) -> str:
+        return Ticket().code
+
+    @command
+    def on_the_class(self, context: Context) -> None:
+        Game.sit()
+
+    @command
     def later(self, context: Context) -> None:
         context.call_at(context.now + 60, Game.clock)
         self.number += 1
@@ -186,6 +204,7 @@ def error_of(name: str) -> str:
     "names, error",
     [
         ("dice own_dice new_id token noise", " uses random numbers"),
+        ("on_the_class", " creates a command without running it. Call self.sit(context"),
         ("colour", " calls hash()"),
         ("clock year stamp", " reads the clock"),
         ("hour local", " uses this device's time zone"),
@@ -203,6 +222,8 @@ def test_nondeterminism_is_reported_by_its_line(names: str, error: str) -> None:
 @pytest.mark.parametrize(
     "name, error",
     [
+        ("constant", "runs on import and reads the clock"),
+        ("default", "runs on import and uses random numbers"),
         ("remember", "the class variable Game.played has changed"),
         ("attribute", "Game.turn is not a field"),
         ("wrong_type", "breaks its annotation, so it cannot be stored: Expected `int`"),

@@ -11,7 +11,7 @@ from msgspec import Struct
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
-from wraft.core import Context, InvalidConfig, Node, Refused, command
+from wraft.core import CommandFailed, Context, InvalidConfig, Node, Refused, command
 from wraft.core.clients import Proposals
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -59,6 +59,14 @@ async def test_after_a_restart_the_log_has_the_same_contexts_and_the_timer_is_du
         with pytest.raises(Refused):
             await node.propose(Table.play(first.state.players[A].hand[0]))
         assert node.state.players == {A: Player(first.state.players[A].hand, points=1)}
+
+
+async def test_a_bug_is_logged_once_with_its_traceback(caplog: pytest.LogCaptureFixture) -> None:
+    async with member() as node:
+        for card in range(3):
+            with pytest.raises(CommandFailed, match="KeyError"):
+                await node.propose(Table.play(card))
+    assert caplog.text.count(", in play\n") == 1
 
 
 async def test_each_cluster_has_other_random_numbers() -> None:

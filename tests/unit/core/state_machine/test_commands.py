@@ -168,6 +168,8 @@ HEAD = "@command\n def go(self, context: Context"
         (f"{HEAD}, card: Nowhere) -> None: ...", "'Nowhere' is not defined"),
         (f"{HEAD}, card: Plain) -> None: ...", "a type for card that cannot be sent: make Plain"),
         (f"{HEAD}) -> Player | Notes: ...", "a type for its result that cannot be sent"),
+        ("rows: list[int] = field(default_factory=list)", "rows of Wrong .* use msgspec.field"),
+        ("id: str = NEW_ID", "only for a command's parameter"),
         (f"go: int = 0\n {HEAD}) -> None: ...", "Wrong.go is a field and a command"),
         (f"{HEAD}) -> None: ...\n run = go", "Wrong.run is an alias of go"),
         ("def add(self, context: Context) -> None: ...", "Wrong.add hides a command: add @command"),

@@ -172,10 +172,10 @@ def test_the_number_of_timers_is_limited() -> None:
     replica.propose(Diary.cancel(timer))
 
 
-@pytest.mark.parametrize("when", [nan, inf, -inf])
-def test_a_timer_needs_a_finite_time(when: float) -> None:
+@pytest.mark.parametrize("when", [nan, inf, -inf, 60, 365 * 86_400])
+def test_a_timer_needs_a_finite_time_and_not_a_duration(when: float) -> None:
     with pytest.raises(CommandFailed, match="must be seconds since 1970"):
-        diary().propose(Diary.plan(when, "a"))
+        Replica(Diary()).propose(Diary.plan(when, "a"))
 
 
 def test_a_timer_that_fails_is_logged_and_one_that_refuses_is_not(
@@ -186,7 +186,7 @@ def test_a_timer_that_fails_is_logged_and_one_that_refuses_is_not(
         replica.propose(Diary.plan(110, text))
     with pytest.raises(CommandFailed, match="a timer has raised KeyError"):
         replica.advance(10)
-    assert caplog.messages == ["the timer write(text='fail') has failed"]
+    assert caplog.messages == ["the timer write(text='fail') has failed: KeyError('fail')"]
     assert texts(replica) == ["next"]
 
 
@@ -204,7 +204,7 @@ class Versioned(Struct):
 
     @command
     def plan(self, context: Context) -> None:
-        context.call_at(0, Versioned.new)
+        context.call_at(context.now, Versioned.new)
 
     @command(since=2)
     def new(self, context: Context) -> None: ...

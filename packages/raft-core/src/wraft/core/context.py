@@ -159,10 +159,10 @@ class Context:
 
         :param when: seconds since 1970
         :param command: a ``@command`` of the State's class, or a type that ``apply`` accepts
-        :raises ValueError: ``when`` is not a finite number
+        :raises ValueError: ``when`` is not finite, or is so small that it must be a duration
         """
-        if not isfinite(when):
-            raise ValueError(f"when is {when}, but must be seconds since 1970")
+        if not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
+            raise ValueError(f"when is {when}, but must be seconds since 1970: context.now + delay")
         if fill_ids := getattr(command, "fill_ids", None):
             fill_ids(args, kwargs, self)
         timer = self._next_timer

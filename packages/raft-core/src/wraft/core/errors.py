@@ -72,7 +72,7 @@ class Overloaded(RaftError):
 
 
 class CommandFailed(RaftError):
-    """``State.apply`` raised an exception on every member. The message includes it."""
+    """A command raised an exception. The message includes it, and members log its traceback."""
 
 
 class Refused(CommandFailed):

@@ -6,10 +6,12 @@ import time
 from collections.abc import Callable, Coroutine, Iterable
 from contextlib import AsyncExitStack
 from copy import deepcopy
+from functools import partial
 from math import inf
 from random import Random
 from secrets import randbits, token_hex
 from threading import get_ident
+from traceback import walk_tb
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeVar, overload
 
@@ -141,6 +143,7 @@ class Node(Generic[Command, Result]):
         """Administrative operations, such as membership changes and leadership transfer."""
         _check_max_payload(self.config, transport.max_payload)
         self._machine = StateMachine(state) if checks is None else checks.machine(state)
+        self._machine.on_failed = self._machine.on_failed or partial(_log_failure, set())
         if applying is not None:
             self._machine.applying = applying
         self._storage = storage
@@ -916,6 +919,14 @@ def _call_logged(name: str, callback: Callable[[T], None], argument: T) -> None:
         callback(argument)
     except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
         _log.exception("a callback of %s failed", name)
+
+
+def _log_failure(logged: set[object], error: Exception) -> None:
+    """Log a command's traceback once per failing line, so that proposers cannot flood the log."""
+    place = frozenset((frame.f_code, line) for frame, line in walk_tb(error.__traceback__))
+    if place not in logged and not isinstance(error, RaftError):
+        logged.add(place)
+        _log.warning("a command has failed; repeats are not logged", exc_info=error)
 
 
 def _check_max_payload(config: Config, max_payload: int) -> None:

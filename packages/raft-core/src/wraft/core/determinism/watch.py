@@ -14,10 +14,13 @@ from dataclasses import is_dataclass
 from datetime import tzinfo
 from functools import lru_cache
 from itertools import count
-from types import CodeType, FrameType
+from types import CodeType, FrameType, ModuleType
 from typing import Any, Final, Self
 
 from msgspec import Struct
+
+from wraft.core.determinism.constants import calls_behind
+from wraft.core.state_machine.commands import CommandMethod
 
 _CLOCK: Final = "reads the clock, which differs between members. Use context.now"
 _RANDOM: Final = (
@@ -28,6 +31,10 @@ _POP: Final = (
     "takes an arbitrary item with set.pop(), which differs between members. Use min(...) and remove"
 )
 _HASH: Final = "calls hash(), which differs between members. Use zlib.crc32 or hashlib"
+_NOT_RUN: Final = (
+    "creates a command without running it. Call self.{0}(context, ...), or pass the command and "
+    "its arguments separately to context.call_at"
+)
 _CLOCKS: Final = ("time", "monotonic", "perf_counter", "process_time")
 _FORBIDDEN: Final = {
     **{f"time.{name}{unit}": _CLOCK for name in _CLOCKS for unit in ("", "_ns")},
@@ -55,6 +62,7 @@ _FORBIDDEN_WITH: Final = {
 
 _SHARED_RANDOM: Final = getattr(random.random, "__self__", None)
 _SEED: Final = random.Random.seed.__code__
+_CREATE_COMMAND: Final = CommandMethod.__call__.__code__
 _HARMLESS: Final = frozenset({"logging", "importlib", "_frozen_importlib", "warnings"})
 """Calls made by these packages do not affect the state."""
 _VARIABLE: Final = dict | list | set | deque | bytearray | count | int | float | str | tuple
@@ -78,6 +86,7 @@ class Watch:
 
     def __enter__(self) -> Self:
         self._note_class(self.kind)
+        self._check_constant(sys.modules.get(self.kind.__module__), self.kind.__qualname__)
         self._outside = sys._getframe(1)  # noqa: SLF001 - documented
         self._is_active = sys.getprofile() is None
         self._gc_was_enabled = gc.isenabled()
@@ -122,13 +131,19 @@ class Watch:
             elif error := _error_for(_name_of(called), frame):
                 self._found(frame, error)
         elif event == "call":
-            code = frame.f_code
-            if code is _SEED and frame.f_locals["a"] is None:
-                self._found(frame, _RANDOM)
-            elif code not in self._seen:
-                self._seen.add(code)
-                if self._is_own(frame) and self._caller(frame) is not None:
-                    self._note_code(frame)
+            self._on_call(frame)
+
+    def _on_call(self, frame: FrameType) -> None:
+        code = frame.f_code
+        if code is _SEED and frame.f_locals["a"] is None:
+            self._found(frame, _RANDOM)
+        elif code is _CREATE_COMMAND and (caller := frame.f_back):
+            if caller.f_code.co_name != "grows_with":  # It may compare commands.
+                self._found(caller, _NOT_RUN.format(frame.f_locals["self"].name))
+        elif code not in self._seen:
+            self._seen.add(code)
+            if self._is_own(frame) and self._caller(frame) is not None:
+                self._note_code(frame)
 
     def _found(self, frame: FrameType, error: str) -> None:
         if self.error is None and (caller := self._caller(frame)) is not None:
@@ -154,22 +169,36 @@ class Watch:
         return found
 
     def _is_own(self, frame: FrameType) -> bool:
-        module = _module_of(frame)
+        return self._is_own_file(_module_of(frame), frame.f_code.co_filename)
+
+    def _is_own_file(self, module: str, file: str) -> bool:
         package = module.partition(".")[0]
         if package in sys.stdlib_module_names or module.startswith("wraft.core."):
             return False
-        return package in self._packages or "-packages" not in frame.f_code.co_filename
+        return package in self._packages or "-packages" not in file
 
     def _note_code(self, frame: FrameType) -> None:
         code, namespace = frame.f_code, frame.f_globals
         self.ran[code] = namespace
         for name, line in _globals_of(code):
             value = namespace.get(name)
+            self._check_constant(sys.modules.get(_module_of(frame)), name)
+            for attribute in code.co_names if isinstance(value, ModuleType) else ():
+                self._check_constant(value, attribute)
             if not isinstance(value, type):
                 what = f"{code.co_filename}:{line}: the global variable `{name}`"
                 self._variables.setdefault(what, (namespace, name, _fingerprint(value)))
             elif value.__module__ == _module_of(frame):
                 self._note_class(value)
+
+    def _check_constant(self, module: ModuleType | None, name: str) -> None:
+        for owner, line, function in calls_behind(module, name):
+            called = _name_of(function)
+            is_random = getattr(function, "__self__", None) is _SHARED_RANDOM
+            is_random |= called.startswith(("secrets.", "uuid.uuid1", "uuid.uuid4", "uuid.uuid7"))
+            error = _RANDOM if is_random else _FORBIDDEN.get(called)
+            if error and not self.error and self._is_own_file(owner.__name__, str(owner.__file__)):
+                self.error = f"{owner.__file__}:{line} runs on import and {error}"
 
     def _note_class(self, kind: type) -> None:
         for base in kind.__mro__:

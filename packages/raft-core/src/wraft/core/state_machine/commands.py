@@ -44,7 +44,7 @@ _FORWARD_REFERENCES: dict[str, Any] = (
 )
 """``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
 
-NEW_ID: Final = cast("str", object())
+NEW_ID: Final = cast("str", type("NEW_ID", (), {})())
 """The default of a parameter that gets a unique id each time its command is created."""
 
 

@@ -5,7 +5,7 @@ A snapshot uses the State's own methods if it has them, and its fields otherwise
 
 import inspect
 from collections.abc import Callable
-from dataclasses import fields, is_dataclass
+from dataclasses import Field, fields, is_dataclass
 from functools import cache
 from typing import Any, Final, Protocol, Union, cast, get_type_hints
 
@@ -15,11 +15,17 @@ from msgspec.msgpack import encode
 from wraft.core.context import Context
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
-from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.state_machine.commands import NEW_ID, Call, commands_of
 from wraft.core.state_machine.digest import types_in
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import HasFields, StateDecoder
 from wraft.core.wire.decoding import may_be_deep, require_shallow
+
+_MISPLACED_DEFAULTS: Final = {
+    Field: "dataclasses.field, which works only in a dataclass: use msgspec.field",
+    type(msgspec.field()): "msgspec.field, which works only in a Struct: use dataclasses.field",
+    type(NEW_ID): "NEW_ID, which works only for a command's parameter: pass the id from there",
+}
 
 
 def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
@@ -78,6 +84,8 @@ def check_defaults(kind: Any) -> None:
         if not isinstance(node, HasFields):
             continue
         for field in node.fields:
+            if advice := _MISPLACED_DEFAULTS.get(type(field.default)):
+                raise InvalidState(f"{field.name} of {node.cls.__name__} uses {advice}")
             if not isinstance(default := field.default, int | float | tuple):
                 continue
             try:
@@ -233,6 +241,7 @@ def serializer_of(state: Any, version: int | None = None) -> Serializer:
     :param version: the version to record in saved data; defaults to ``stored_version``
     :raises InvalidState: the state cannot be saved; the message says what to add
     """
+    check_defaults(state.__class__)
     if isinstance(state, SnapshotState):
         return _OwnMethods(state)
     name = type(state).__name__

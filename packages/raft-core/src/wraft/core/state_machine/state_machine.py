@@ -108,8 +108,7 @@ class Program:
                 f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
             ) from error
         self.serializer = serializer_of(state, release.number if release else None)
-        for kind in type(state), self.command_type:
-            check_defaults(kind)
+        check_defaults(self.command_type)
         self.apply = apply_function(state)
         methods = commands_of(type(state)).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}
@@ -577,7 +576,7 @@ class StateMachine(Generic[Command, Result]):
             except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
                 self._failure(error)
                 if not isinstance(error, Refused):  # Nobody waits for its outcome.
-                    _log.exception("the timer %r has failed", command)
+                    _log.error("the timer %r has failed: %r", command, error)
         return applied
 
     def counted_size(self) -> int | None:
