@@ -49,16 +49,19 @@ help: ## list the targets
 
 # ------------------------------------------------------------------------------------------- targets
 
+# These sites are never deployed, so the releases that another checkout built there do not matter.
+build_site = rm -f $(2)/*/releases.json && $(BIN)/wraft web build $(1) --out $(2)
+
 .PHONY: demo
 demo: python npm ## build and serve the demo, a todo list shared by three browser windows (PORT=8000)
 	@echo "== Building the site into build/site"
-	@$(BIN)/wraft web build $(APPS) --out build/site
+	@$(call build_site,$(APPS),build/site)
 	@exec $(BIN)/wraft web serve build/site --keep build/kept $(if $(PORT),--port $(PORT))
 
 .PHONY: lan
 lan: python npm ## serve the demo to other devices on the local network (ADDRESS=, PORT=8443, APPS=)
 	@tools/prepare.sh caddy
-	@$(BIN)/wraft web build $(APPS) --out build/site
+	@$(call build_site,$(APPS),build/site)
 	@exec $(BIN)/python -m tools.lan build/site build/lan $(ADDRESS:%=--address %) $(PORT:%=--port %)
 
 .PHONY: docs
@@ -257,7 +260,7 @@ lock: python ## update the lock files for Python, npm and each page
 	@echo "== Locking the packages of the pages, at the versions that the tests run"
 	@$(MAKE) python npm
 	@rm -f $(PAGES:%=%/wraft.lock) apps/visualization/wraft.lock
-	@$(BIN)/wraft web build $(PAGES) --out build/all-pages
+	@$(call build_site,$(PAGES),build/all-pages)
 	@cp examples/chat/wraft.lock examples/pyscript/wraft.zip.lock
 	@$(BIN)/python -m tools.visualization build/visualization
 
@@ -266,6 +269,10 @@ dist: python npm ## build all packages into build/dist, and test them on each in
 	@$(BIN)/python -m tools.dist
 	@echo "== Installing and using each package in environments of its own"
 	@ALL_PYTHONS=1 $(PYTEST) tests/dist -n $(WORKERS)
+
+.PHONY: app-releases
+app-releases: python ## replace the releases of our apps, which are not deployed, after editing a State
+	@$(BIN)/wraft web release $(filter-out tests/chaos/app,$(PAGES)) --discard 'r*'
 
 .PHONY: release
 release: python ## set the version, close the changelog's section, and tag: VERSION=1.2.3

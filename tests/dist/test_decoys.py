@@ -88,6 +88,7 @@ def test_a_page_gets_only_ours(package: str, install: Install, index: Index, tmp
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     shutil.copy(ROOT / "apps/todo/wraft.lock", app)
     build = ("env", f"XDG_CACHE_HOME={tmp_path / 'cache'}", wraft, "web", "build")
+    run(wraft, "web", "release", cwd=app)
     run(*build, cwd=app)
 
     pyproject = app / "pyproject.toml"

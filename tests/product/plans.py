@@ -25,7 +25,9 @@ FEATURES = {
     "restarts": "server.stop server.start server.start server.fill",
     "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer",
     "backups": "server.backup+add server.restore close+server.restore",
-    "releases": "author.release+reload author.release+reload+add author.older reload export",
+    "releases": "author.release+reload author.release+reload+add author.older reload export "
+    "author.fork+reload author.revert+reload "
+    "author.random+reload+add+wait+reload",
     "bots": "bot.start+bot.add bot.add bot.stop bot.kill bot.older bot.newer bot.start+bot.meddle",
 }
 """Each plan uses a random subset, so that rare actions also meet each other (swarm testing).

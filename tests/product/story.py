@@ -16,7 +16,16 @@ from tests.product.bot import Bot
 from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
-from tests.product.versions import BROKEN, CORRECTED, FIRST, check_timers, versions_of
+from tests.product.versions import (
+    BROKEN,
+    CORRECTED,
+    FIRST,
+    FORKED,
+    HEALED,
+    RANDOM,
+    check_timers,
+    versions_of,
+)
 from tests.product.world import Connectivity, Device, Element, World
 from wraft.keeper import cli
 from wraft.keeper.sqlite import FILE_NAME
@@ -36,6 +45,10 @@ _DETECTION_TIME = 12.0
 _RECONNECT_TIME = 40
 """Longer than any backoff."""
 _ROUNDS = 150
+
+_BAD_SITES = {"fork": FORKED, "revert": FIRST, "random": RANDOM}
+_SITE_LACKS_RELEASE = "which this site does not have"
+_MIGRATE_FAILS = "cannot read the saved data"
 
 
 class Story:
@@ -61,6 +74,9 @@ class Story:
         self._is_server_healthy = True
         self._seen: dict[str, str] = {}
         self._deployed = self._released = FIRST
+        self._shipped = {FIRST}
+        self._false_reasons = {_SITE_LACKS_RELEASE, _MIGRATE_FAILS}
+        """What no page may say, because the author has not done it."""
         self._bot: Bot | None = None
 
     async def run(self) -> None:
@@ -113,14 +129,25 @@ class Story:
         await self.wait(0.01 * 3 ** int(number or 0) if hurry else _PAUSE)
 
     def _ship(self, action: str) -> None:
-        """Deploy the next release, the previous site, or the newest release that works."""
-        if action == "release" or (action == "correct" and self._released == BROKEN):
-            self._released = min(self._released + 1, CORRECTED)
-        number = max(self._deployed - 1, FIRST) if action == "older" else self._released
+        """Deploy the next release, the previous site, a bad one, or the newest that works."""
+        if action in _BAD_SITES:
+            self._released = HEALED
+        elif action == "release" or (action == "correct" and self._released == BROKEN):
+            self._released += self._released < CORRECTED
+        number = {**_BAD_SITES, "older": max(self._deployed - 1, FIRST)}.get(action, self._released)
         if number != self._deployed:
             self._deployed = number
             self.world.deploy(versions_of(self._plan.app)[number])
+            self._on_shipped(number)
             self.on_fault()
+
+    def _on_shipped(self, number: int) -> None:
+        self._shipped.add(number)
+        versions = versions_of(self._plan.app)
+        if any(versions[one].releases - versions[self._deployed].releases for one in self._shipped):
+            self._false_reasons.discard(_SITE_LACKS_RELEASE)
+        if self._deployed == BROKEN:
+            self._false_reasons.discard(_MIGRATE_FAILS)
 
     async def _drive_bot(self, action: str) -> None:
         if action in {"add", "meddle"}:
@@ -136,6 +163,7 @@ class Story:
         number = {"start": self._deployed, "older": FIRST, "newer": newer}.get(action)
         if number is not None:
             self._released = max(self._released, number)
+            self._on_shipped(number)
             version = versions_of(self._plan.app)[number]
             self._bot = Bot(version, self.keys[-1], self.oracle.on_acknowledged)
             self.world.start_bot(self._bot)
@@ -183,6 +211,8 @@ class Story:
             if (seen := _summary(await person.look())) != self._seen.get(name, ""):
                 self._seen[name] = seen
                 self.note(f"    {name} at {person.key[:4]}: {seen}")
+                if any(reason in seen for reason in self._false_reasons):
+                    raise BrokenPromise("the page tells the truth", seen)
                 if "You can close this page" in seen:
                     await self._check_has_copy(person.key)
         if self.world.errors:

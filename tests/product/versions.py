@@ -16,15 +16,20 @@ from typing import Any, ClassVar
 
 from tests.product.oracle import BrokenPromise
 from tools.harness.repository import ROOT
+from wraft.core.state_machine.releases import FOLDER, releases_in
+from wraft.web.builder.history import RECORD, record_of, restore
 from wraft.web.builder.inspection import release_app
 from wraft.web.builder.project import read_app
 
-FIRST, WITH_TIMERS, BROKEN, CORRECTED = range(4)
+FIRST, WITH_TIMERS, BROKEN, CORRECTED, RANDOM, FORKED, HEALED = range(7)
+"""Up to RANDOM, whose `migrate` is nondeterministic, each follows the one before. FORKED is another
+release 2. HEALED starts from a checkout that was reverted to FIRST, and corrects all of that."""
 
 # Later versions set a timer for each addition, and list the pending ones in a field. Each version
 # renames that field. Only a wrong clock makes a timer fire.
 _MEMBERS = """
 reminders_{number}: list[int] = []
+stamp: str = ""
 
 @command
 def remind(self, context: Context) -> None:
@@ -34,8 +39,11 @@ def remind(self, context: Context) -> None:
 def migrate(data: dict[str, object], version: int) -> dict[str, object]:
     if {is_broken} and "item1" in repr(data):
         raise KeyError("a bug that only real data reveals")
-    if version > 1:
-        data["reminders_{number}"] = data.pop(f"reminders_{{version - 1}}")
+    if {is_random} and "item1" in repr(data):
+        from uuid import uuid4
+        data["stamp"] = uuid4().hex
+    for name in [name for name in data if name.startswith("reminders")]:
+        data["reminders_{number}"] = data.pop(name)
     return data
 """
 _ON_ADD = "self.reminders_{number}.append(context.call_at(context.now + 1e6, type(self).remind))"
@@ -44,7 +52,7 @@ _ON_ADD = "self.reminders_{number}.append(context.call_at(context.now + 1e6, typ
 def check_timers(text: str) -> None:
     """Check that a saved file has exactly the timers that its state lists."""
     file = json.loads(text)
-    listed = file["state"].get(f"reminders_{file['state_version'] - 1}", [])
+    listed = [one for key, ids in file["state"].items() if "reminders" in key for one in ids]
     if listed != sorted(map(int, file.get("timers", ()))):
         raise BrokenPromise("a copy is complete", f"{file.get('timers')} are not {listed}")
 
@@ -56,6 +64,7 @@ class Version:
 
     def __init__(self, app: str, folder: Path) -> None:
         self.app, self.folder = app, folder
+        self.releases = set(releases_in(folder / "src" / app / FOLDER))
         self._modules: dict[str, ModuleType] = {}
 
     def activate(self) -> None:
@@ -85,16 +94,27 @@ def versions_of(app: str) -> list[Version]:
     folders = [first]
     with (parent / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        for number in WITH_TIMERS, BROKEN, CORRECTED:
+        for number in range(WITH_TIMERS, HEALED + 1):
             if not (folder := parent / str(number)).exists():
                 shutil.rmtree(draft := parent / "draft", ignore_errors=True)
-                shutil.copytree(folders[-1], draft)
+                shutil.copytree(first if number >= FORKED else folders[-1], draft)
                 state = Path("src", app, "state.py")
                 (draft / state).write_text(_edit((first / state).read_text(), number))
-                release_app(read_app(draft), lambda _: None)
+                if number == HEALED:
+                    _correct(draft, folders)
+                release_app(read_app(draft), lambda _: None, "amend")
                 draft.rename(folder)
             folders.append(folder)
     return [Version(app, folder) for folder in folders]
+
+
+def _correct(draft: Path, deployed: list[Path]) -> None:
+    """Follow "Correct a bad deployment" in docs/how_to/updates.md."""
+    for folder in deployed:
+        (draft / RECORD).write_text(record_of(read_app(folder)))
+        restore(read_app(draft), [draft / RECORD], [], lambda _: None)
+    (copy,) = draft.glob(f"src/*/{FOLDER}/r{RANDOM + 1}_*/*/state.py")
+    copy.write_text(copy.read_text().replace("uuid4().hex", "''"))
 
 
 def _edit(source: str, number: int) -> str:
@@ -102,5 +122,6 @@ def _edit(source: str, number: int) -> str:
     state = [node for node in module.body if isinstance(node, ast.ClassDef)][-1]
     (add,) = (one for one in state.body if isinstance(one, ast.FunctionDef) and one.name == "add")
     add.body[:0] = ast.parse(_ON_ADD.format(number=number)).body
-    state.body += ast.parse(_MEMBERS.format(number=number, is_broken=number == BROKEN)).body
+    members = _MEMBERS.format(number=number, is_broken=number == BROKEN, is_random=number == RANDOM)
+    state.body += ast.parse(members).body
     return ast.unparse(module)

@@ -13,6 +13,7 @@ from anyio.from_thread import start_blocking_portal
 
 from tools.harness.repository import ROOT
 from wraft.introducer import handshake, serve
+from wraft.web.builder.history import RECORD
 from wraft.web.builder.serve import Site
 
 HOST = "127.0.0.1"
@@ -33,8 +34,16 @@ def build_site(out: Path, *apps: str, is_local: bool = True) -> Path:
     # the files of the first one while that is served.
     with out.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        for record in out.glob(f"*/{RECORD}"):  # It may be another branch's, and was not deployed.
+            record.unlink()
         subprocess.run(command, cwd=ROOT, check=True)
     return out
+
+
+def release(app: Path) -> str:
+    """Run `wraft web release` for an app that a test has written; return it for `build_site`."""
+    subprocess.run([sys.executable, "-m", "wraft", "web", "release", app], check=True)
+    return str(app)
 
 
 def member_hosts(port: int, count: int = 3) -> list[str]:

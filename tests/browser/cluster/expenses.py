@@ -8,7 +8,7 @@ from pathlib import Path
 from playwright.sync_api import Locator, expect
 
 from tests.browser.cluster.window import Window
-from tools.harness.site import build_site
+from tools.harness.site import build_site, release
 
 PROJECT = """
 [build-system]
@@ -119,7 +119,7 @@ class Versions:
         site = self._folder / f"site{number}"
         if not site.exists():
             self._write(number)
-            build_site(site, str(self.app(number)))
+            build_site(site, release(self.app(number)))
         return site
 
     def app(self, number: int) -> Path:
@@ -134,7 +134,7 @@ class Versions:
             for name, text in ("__init__", ""), ("state", STATE), ("page", PAGE):
                 (package / f"{name}.py").write_text(text)
             return
-        self.site(number - 1)  # Its build has saved the previous release.
+        self.site(number - 1)  # This saves the previous release.
         shutil.copytree(self.app(number - 1), app)
         for file in package / "state.py", package / "page.py":
             text = file.read_text().replace(f"Version {number - 1}", f"Version {number}")

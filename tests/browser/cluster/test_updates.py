@@ -247,7 +247,7 @@ def test_a_tab_says_that_its_host_is_behind_and_updates_when_that_has_caught_up(
     newcomer.open(world.link, script=COUNT_LOADS)
     for device, name in (bob, "problem"), (viewer, "view-state"), (newcomer, "opening"):
         device.page.set_viewport_size({"width": 390, "height": 760})
-        expect(device.by_id(name)).to_contain_text("this site does not have it yet")
+        expect(device.by_id(name)).to_contain_text("this site does not have")
         device.picture(name)
     bob.save("Taxi")
     expect(bob.by_id("saving")).to_have_text("This page is out of date. Changes wait here.")

@@ -79,7 +79,7 @@ def app() -> Iterator[App]:
             process.send_signal(signal.SIGINT)
             process.stdout.read()
     assert process.returncode == 0
-    assert not (app.source / "_releases/r2").exists()
+    assert not list(app.source.glob("_releases/r2_*"))
     shutil.rmtree(parent)
 
 

@@ -11,7 +11,7 @@ from playwright.sync_api import BrowserContext, expect
 from tests.browser.shell.conftest import wait_for
 from tests.browser.site import serve
 from tools.harness.repository import ROOT
-from tools.harness.site import build_site
+from tools.harness.site import build_site, release
 
 pytestmark = pytest.mark.nightly
 
@@ -27,7 +27,7 @@ def test_the_readmes_app_runs(context: BrowserContext, tmp_path: Path) -> None:
     (app / "src" / "tally").mkdir(parents=True)
     (app / "src" / "tally" / "__init__.py").write_text(module)
     (app / "pyproject.toml").write_text(table)
-    with serve(build_site(tmp_path / "site", str(app))) as site:
+    with serve(build_site(tmp_path / "site", release(app))) as site:
         site.settings(target_size=1)
         page = context.new_page()
         page.goto(site.url(app="tally"))

@@ -105,23 +105,23 @@ class Builds:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
 
-    def build(self, *history: Code, running: Code | None = None) -> Any:
+    def build(self, *history: Code, running: Code | None = None, fork: Code | None = None) -> Any:
         """Return the State class of an app with these releases.
 
         :param running: the code of the class, if that is not the last release
+        :param fork: another release 2, from a merged branch
         """
         package = self.folder / f"generated_expenses_{next(self._numbers)}"
         (package / FOLDER).mkdir(parents=True)
-        index = []
-        for number, code in enumerate(history, 1):
+        for number, code in [*enumerate(history, 1), *([(2, fork)] if fork else [])]:
             code.write(package)
+            copy = package / FOLDER / f"r{number}_{sha256(repr(code).encode()).hexdigest()[:16]}"
+            (copy / package.name).mkdir(parents=True)
             for name, text in extract(f"{package.name}.state", package).items():
-                path = package / FOLDER / f"r{number}" / name
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(text)
-            digest = sha256(repr(history[:number]).encode()).hexdigest()[:16]
-            index.append((digest, f"{package.name}.state:Expenses"))
-        (package / FOLDER / "__init__.py").write_text(f"RELEASES = {index!r}")
+                (copy / name).write_text(text)
+            (copy / "__init__.py").write_text(
+                f"STATE = '{package.name}.state:Expenses'; AMENDS = ()"
+            )
         (running or history[-1]).write(package)
         invalidate_caches()
         return import_module(f"{package.name}.state").Expenses

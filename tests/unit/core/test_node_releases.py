@@ -1,5 +1,6 @@
 """Whatever an author edits, each entry is applied by the release that was in force at it."""
 
+import fnmatch
 import sys
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -164,8 +165,8 @@ async def test_a_device_without_a_majority_shows_its_data_in_the_new_form(builds
 @pytest.mark.parametrize(
     "history, running, advice",
     [
-        ((ONE, Code(step=2)), None, "from another build"),
-        ((ONE, Code(step=2), Code(step=3)), None, "from another build"),
+        ((ONE, Code(step=2)), None, "restore r2_"),
+        ((ONE, Code(step=2), Code(step=3)), None, "restore r2_"),
         pytest.param(
             (ONE, TWO),
             Code(step=2),
@@ -187,6 +188,17 @@ async def test_other_code_is_not_mistaken_for_the_release(
         async with devices.open("bot", builds.build(*history, running=running)) as bot:
             assert advice in await eventually(lambda: bot.status().state_error)
         assert await enter(ann, two.save("Tea")) == 4
+
+
+@pytest.mark.parametrize("second", [TWO, Code(step=2, renames=1)])
+async def test_a_merge_continues_either_release_2(builds: Builds, second: Code) -> None:
+    devices, merged = Devices(), builds.build(ONE, TWO, ONE, fork=Code(step=2, renames=1))
+    async with devices.open("ann", builds.build(ONE, second)) as ann:
+        await enter_three(ann)
+        data = data_of(ann.state)
+    async with devices.open("ann", merged) as ann:
+        assert await enter(ann, merged.save("Typo", 26)) == data[1] + 1
+        assert data_of(ann.state)[0][:-1] == data[0]
 
 
 async def test_a_cluster_that_began_without_a_release_never_gets_one(builds: Builds) -> None:
@@ -249,7 +261,8 @@ async def test_a_release_is_imported_only_if_the_log_needs_it(builds: Builds) ->
     async with devices.open("ann", three) as ann:
         await enter(ann, three.delete(-1))
     package = three.__module__.partition(".")[0]
-    assert [n for n in (1, 2, 3) if f"{package}._releases.r{n}" in sys.modules] == [1]
+    (imported,) = fnmatch.filter(sys.modules, f"{package}._releases.*.state")
+    assert ".r1_" in imported
 
 
 async def test_imported_data_begins_a_cluster_with_its_release(builds: Builds) -> None:

@@ -1,6 +1,7 @@
-"""`wraft web build` saves each version of a State, and refuses one that could lose data."""
+"""`wraft web release` saves each version of a State, and refuses one that could lose data."""
 
 import importlib
+import os
 import runpy
 import shutil
 import subprocess
@@ -8,19 +9,26 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 from unittest.mock import patch
 
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
-from wraft.core.state_machine.releases import extract, is_same_code, read_release, releases_of
+from wraft.core.state_machine.releases import (
+    extract,
+    is_released,
+    name_of,
+    read_release,
+    releases_in,
+    releases_of,
+)
 from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.web.builder import BuildError
+from wraft.web.builder.history import RECORD, check_history, record_of, restore
 from wraft.web.builder.inspection import empty_view, release_app
 from wraft.web.builder.project import read_app
 from wraft.web.builder.pyodide import Pyodide
-from wraft.web.builder.releases import make_release
+from wraft.web.builder.releases import Mode, make_release
 from wraft.web.builder.wheels import Wheelhouse
 from wraft.web.cli import create_app
 from wraft.web.storage.data_file import decode_file, encode_file
@@ -65,7 +73,7 @@ def migrate(step: str, condition: str = "version < 2") -> str:
 
 
 class Project:
-    """An app that is built in this process, which is much faster than in another."""
+    """An app that is released in this process, which is much faster than in another."""
 
     def __init__(self, folder: Path) -> None:
         create_app(folder)
@@ -88,57 +96,105 @@ class Project:
             importlib.invalidate_caches()
             yield
 
-    def build(self) -> str:
-        """Return what the build says."""
-        said: list[str] = []
+    def run(self, mode: Mode = "release", *sites: Path, discard: str = "") -> str:
+        """Return what the command says. With "check", these are the first steps of a build."""
+        app, said = read_app(self.folder), list[str]()
+        if mode == "check":
+            check_history(app, self.folder / "site", said.append)
+        else:
+            restore(app, sites, discard.split(), said.append)
         with self.imported():
-            make_release(read_app(self.folder), said.append)
+            make_release(app, said.append, mode)
         return "\n".join(said)
 
-    def refusal(self) -> str:
-        """Return why the build fails. It must leave the releases as they were."""
+    def refusal(self, mode: Mode = "release") -> str:
+        """Return why the command fails. It must leave the releases as they were."""
         before = read_release(self.releases)
         with pytest.raises(BuildError) as caught:
-            self.build()
+            self.run(mode)
         assert read_release(self.releases) == before
         return str(caught.value)
 
-    def hashes(self) -> list[str]:
-        return [row[0] for row in index_of(self.releases)]
+    def git(self, *commands: str) -> None:
+        git = ["git", "-c", "user.name=Ann", "-c", "user.email=ann@example.org"]
+        env = {"PATH": os.environ["PATH"]}  # without the developer's configuration
+        for command in commands:
+            subprocess.run([*git, *command.split()], cwd=self.folder, env=env, check=True)
 
+    def commit(self, changes: dict[str, str]) -> None:
+        self.edit(changes)
+        self.run()
+        self.git("init -b main", "add .", "commit -m edit")
 
-def index_of(releases: Path) -> Any:
-    return runpy.run_path(str(releases / "__init__.py"))["RELEASES"]
+    def numbers(self) -> list[int]:
+        return [one.number for one in releases_in(self.releases)]
 
 
 @pytest.fixture
 def project(tmp_path: Path) -> Project:
     """An app with release 1."""
     made = Project(tmp_path / "store")
-    assert made.build() == f"made release 1 of store: commit {made.releases}"
+    assert made.run() == f"made release 1 of store: commit {made.releases}"
     return made
 
 
 def test_only_a_change_of_the_states_code_makes_a_release(project: Project) -> None:
     project.edit({"# more": "# a comment", "a view": "another view"})
-    assert project.build() == ""
+    assert project.run("check") == ""
     project.edit({"tea": "coffee"})
-    assert "made release 2" in project.build()
+    assert "unreleased changes: run `wraft web release" in project.refusal("check")
+    assert "made release 2" in project.run()
     with project.imported():
         releases = releases_of(importlib.import_module("store.state").Shop)
         assert releases.own == releases.all[1]
-        assert type(releases.load(1)).__module__ == "store._releases.r1.store.state"
+        assert type(releases.load(releases.all[0])).__module__.startswith("store._releases.r1_")
 
 
-def test_a_hash_identifies_the_code_and_its_history(project: Project, tmp_path: Path) -> None:
-    other = Project(tmp_path / "other/store")
-    other.build()
-    for one, drink in (project, "coffee"), (other, "milk"):
-        for change in {"tea": drink}, {drink: "tea"}:
-            one.edit(change)
-            one.build()
-    assert project.hashes()[0] == other.hashes()[0]
-    assert len({*project.hashes(), *other.hashes()}) == 5
+@pytest.mark.parametrize("how", ["merge --no-edit main", "merge --squash main", "rebase main"])
+def test_two_branches_keep_both_their_releases(project: Project, how: str) -> None:
+    project.commit({})
+    project.commit({"tea": "milk"})
+    project.git("switch -c other HEAD~")
+    project.commit({'"L"': '"L", "XL"'})
+    assert project.run("check") == ""
+    project.git(how)
+    assert "unreleased changes" in project.refusal("check")
+    project.run()
+    assert (project.run("check"), project.numbers()) == ("", [1, 2, 2, 3])
+
+
+@pytest.mark.parametrize("discard, numbers", [("", [1, 2, 3]), ("r2_*", [1])])
+@pytest.mark.parametrize(
+    "how", [["revert --no-edit HEAD"], ["switch -c other HEAD~", "merge --no-ff -s ours main -m x"]]
+)
+def test_a_release_that_git_lost_must_be_restored_or_discarded(
+    project: Project, how: list[str], discard: str, numbers: list[int]
+) -> None:
+    project.commit({})
+    project.commit({"tea": "milk"})
+    project.git(*how)
+    assert "lacks releases that the git history has" in project.refusal("check")
+    project.run(discard=discard)
+    assert (project.run("check"), project.numbers()) == ("", numbers)
+
+
+def test_without_git_the_site_has_the_lost_releases(project: Project) -> None:
+    (page := project.folder / "site/store").mkdir(parents=True)
+    (page / RECORD).write_text(record_of(read_app(project.folder)))
+    shutil.rmtree(project.releases)
+    project.edit({"tea": "milk"})
+    project.run()
+    assert f"--from {page.parent}`" in project.refusal("check")
+    project.run("release", page.parent)
+    assert (project.run("check"), project.numbers()) == ("", [1, 1, 2])
+
+
+@pytest.mark.parametrize("command", ["Shop.sell", "[Shop.sell][0]"])
+def test_the_command_of_a_timer_cannot_be_renamed(project: Project, command: str) -> None:
+    project.edit({"* count": f"* context.call_at(context.now + 1, {command}, item)"})
+    project.run()
+    project.edit({"sell": "buy"})
+    assert "timers of release 2 call `sell`" in project.refusal()
 
 
 @pytest.mark.parametrize(
@@ -156,6 +212,9 @@ def test_a_hash_identifies_the_code_and_its_history(project: Project, tmp_path: 
         ({"items": "things", "# more": migrate("int('x')")}, "has raised ValueError"),
         ({"items": "things", "# more": migrate(RENAME, "True")}, "already up to date"),
         ({"# more": migrate(EACH_ITEM + 'item["title"] *= 2', "version < 3")}, "up to date"),
+        ({"# more": migrate("import time; time.time()")}, "state.py:18 reads the clock"),
+        ({"# more": migrate("from uuid import uuid4; uuid4()")}, "uses random numbers"),
+        ({"# more": migrate(EACH_ITEM + 'item["title"] = "".join({"a", "b"})')}, "order of a set"),
         ({"float |": "int |"}, "Expected `int | null`, got `float`"),
         ({"float | None": "float"}, "got `None`"),
         ({', "L"': ""}, "Invalid enum value 'L'"),
@@ -194,7 +253,7 @@ def test_a_change_that_could_lose_data_is_refused_with_advice(
 )
 def test_a_safe_change_needs_nothing_else(project: Project, changes: dict[str, str]) -> None:
     project.edit(changes)
-    assert project.build().startswith("made release 2")
+    assert project.run().startswith("made release 2")
 
 
 @pytest.mark.parametrize(
@@ -210,7 +269,7 @@ def test_a_doubtful_change_gets_a_warning(
     project: Project, changes: dict[str, str], warning: str
 ) -> None:
     project.edit(changes)
-    first, *_, last = project.build().splitlines()
+    first, *_, last = project.run().splitlines()
     assert warning in first
     assert last.startswith("made release 2")
 
@@ -218,9 +277,9 @@ def test_a_doubtful_change_gets_a_warning(
 def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
     project.edit({"title: str": 'title: Annotated[str, Meta(pattern="^x-y$")]'})
-    project.build()
+    project.run()
     project.edit({"tea": "milk"})
-    assert project.build().startswith("made release 2")
+    assert project.run().startswith("made release 2")
     project.edit({"price": "cost"})
     assert "no field `price`" in project.refusal()
 
@@ -237,9 +296,9 @@ def test_what_is_not_stored_cannot_change(
 ) -> None:
     shutil.rmtree(project.releases)
     project.edit({"Item(Struct": f"Item(Struct, {option}=True"})
-    project.build()
+    project.run()
     project.edit({"\nclass Shop": "    parts: 'list[Item]' = []\n\nclass Shop"})
-    assert project.build().startswith("made release 2")
+    assert project.run().startswith("made release 2")
     project.edit(change)
     assert advice in project.refusal()
 
@@ -249,7 +308,7 @@ def test_a_state_with_its_own_snapshots_gets_releases(tmp_path: Path) -> None:
     methods = "def snapshot(self): return b''\n    def restore(self, data): ..."
     for change in {"Shop(Struct)": "Shop", "# more": methods}, {"items": "things"}:
         project.edit(change)
-        assert project.build().startswith("made release")
+        assert project.run().startswith("made release")
 
 
 def test_a_file_of_release_1_opens_in_release_3(project: Project) -> None:
@@ -257,14 +316,14 @@ def test_a_file_of_release_1_opens_in_release_3(project: Project) -> None:
         module = importlib.import_module("store.state")
         file = encode_file("store", Contents(module.Shop({7: [module.Item("tea")]}), Timeline()))
     project.edit({"items": "things", "# more": migrate(RENAME)})
-    project.build()
+    project.run()
     project.edit({"things:": "stock:", ".things": ".stock"})
     assert "if version < 3:" in project.refusal()
     step = 'if version < 3:\n            data["stock"] = data.pop("things")\n        return data'
     project.edit({"return data": step, "version < 2": "version < 1"})
     assert "the data of release 1" in project.refusal()
     project.edit({"version < 1": "version < 2"})
-    project.build()
+    project.run()
     with project.imported():
         module = importlib.import_module("store.state")
         assert decode_file(file, "store", module.Shop()).state.stock == {7: [module.Item("tea")]}
@@ -282,26 +341,14 @@ def test_a_draft_migrates_a_file_of_the_latest_release(project: Project) -> None
         assert decode_file(file, "store", shop()).state.things == {7: []}
 
 
-def test_an_edited_copy_is_refused_until_its_checksum_is_replaced(project: Project) -> None:
-    copy, hashes = project.releases / "r1/store/state.py", project.hashes()
-    copy.write_bytes(copy.read_bytes().replace(b"\n", b"\r\n"))
-    assert project.build() == ""
-    project.edit({"Item": "Article"}, "state.py", "_releases/r1/store/state.py")
-    refusal = project.refusal()
-    assert "r1 was edited" in refusal
-    old, _, new, *_ = refusal.partition("the checksum ")[2].split()
-    project.edit({old: new}, "_releases/__init__.py")
-    assert project.build() == ""
-    assert project.hashes() == hashes
-
-
-def test_a_lost_copy_or_index_is_not_replaced(project: Project) -> None:
-    index = project.releases / "__init__.py"
-    moved = index.rename(project.folder / "index")
-    assert "r1 is not listed" in project.refusal()
-    moved.rename(index)
-    shutil.rmtree(project.releases / "r1")
-    assert "r1 is missing" in project.refusal()
+def test_an_edited_copy_is_refused_until_it_is_amended(project: Project) -> None:
+    (copy,) = project.releases.glob("r1_*/store/state.py")
+    copy.write_bytes(b"# A licence\n\n" + copy.read_bytes().replace(b"\n", b"\r\n"))
+    assert project.run("check") == ""
+    project.edit({"Item": "Article"}, str(copy))
+    assert "was edited" in project.refusal()
+    project.run("amend")
+    assert (project.run("check"), project.numbers()) == ("", [1, 2])
 
 
 def test_code_beside_the_states_package_is_refused(project: Project) -> None:
@@ -343,7 +390,7 @@ def test_a_view_that_changes_the_states_module_is_refused(
 ) -> None:
     tables = "RULES = {}\nLIMIT = 1\nclass Rule:\n    known = []\n"
     project.edit({"from datetime": f"{tables}from datetime"})
-    project.build()
+    project.run()
     with (project.package / "page.py").open("a") as page:
         page.write(f"import store.state\n{view}\n")
     assert f"store.state.{name} is missing or different" in project.refusal()
@@ -360,7 +407,7 @@ def test_a_helper_that_the_copy_would_lose_with_the_view_is_refused(project: Pro
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
     project.edit({"store.state import": "wraft.core.state_machine.keyvalue import KeyValue as"})
-    assert project.build().startswith("warning: store gets no releases")
+    assert project.run().startswith("warning: store gets no releases")
     assert not project.releases.exists()
 
 
@@ -376,10 +423,10 @@ def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) ->
 )
 def test_our_apps_have_their_latest_release(folder: Path) -> None:
     (releases,) = folder.glob("src/*/_releases")
-    index = index_of(releases)
-    code = extract(index[-1][1].partition(":")[0], releases.parent)
-    is_latest = is_same_code(code, read_release(releases / f"r{len(index)}"))
-    assert is_latest, f"run `wraft web build {folder} --out build/site`, and commit {releases}"
+    check_history(read_app(folder), folder / "site", print)
+    latest = runpy.run_path(str(releases / name_of(releases_in(releases)[-1]) / "__init__.py"))
+    code = extract(latest["STATE"].partition(":")[0], releases.parent)
+    assert is_released(code, releases), "run `make app-releases`, and commit the result"
 
 
 @pytest.mark.slow
@@ -422,13 +469,13 @@ def test_the_page_must_get_each_release_and_what_it_imports(
         house.check_releases("store", project.package.parent, wheels)
 
     shutil.copy(REPOSITORY / "apps/todo/wraft.lock", project.folder)
-    (project.folder / ".gitignore").write_text("r[0-9]\n")
+    (project.folder / ".gitignore").write_text("r[0-9]_*\n")
     with pytest.raises(BuildError, match=r"The wheel of store lacks .*r1"):
         check()
     (project.folder / ".gitignore").unlink()
     check()
     for change in {"from datetime": "import pytest\nfrom datetime"}, {"import pytest\n": ""}:
         project.edit(change)
-        project.build()
+        project.run()
     with pytest.raises(BuildError, match=r"r2.* imports pytest: keep it"):
         check()

@@ -41,8 +41,8 @@ def fail_to_switch(browser: Browser, monkeypatch: pytest.MonkeyPatch, error: Exc
 @pytest.mark.parametrize(
     "error, update, text",
     [
-        (MissingRelease("new", 2), "checking", "a newer version of this page. Updating…"),
-        (MissingRelease("new", 2), "stale", "this site does not have it yet"),
+        (MissingRelease("new", 2), "checking", "another version of this page. Updating…"),
+        (MissingRelease("new", 2), "stale", "until the site's owner publishes"),
         (MissingRelease("new", 2), "failed", "could not be downloaded"),
         (UnsupportedVersion("migrate has failed"), "stale", "cannot read the saved data"),
     ],
@@ -78,5 +78,5 @@ async def test_a_newcomer_that_cannot_read_a_borrowed_state_asks_for_an_update(
     newcomer = Browser()
     newcomer.key, newcomer.network = other.key, other.network
     await devices.reload(newcomer)
-    await newcomer.shows("opening", "Another device uses a newer version of this page.")
+    await newcomer.shows("opening", "The saved data needs another version of this page.")
     await newcomer.until(lambda: newcomer.page.screens.requestUpdate.called)

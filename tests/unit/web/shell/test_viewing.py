@@ -120,5 +120,5 @@ async def test_it_keeps_its_data_on_the_screen_while_it_gets_a_missing_release(
     request.assert_not_called()
     switch = encode_configuration(Configuration(release=Release(2, "0" * 16)))
     screen.keepers.viewer.apply([Entry(2, 1, CONFIGURATION, switch)])
-    assert screen.text("view-state").endswith("a newer version of this page. Updating…")
+    assert screen.text("view-state").endswith("another version of this page. Updating…")
     assert (request.called, screen.browser.page.screen, screen.total()) == (True, "running", 1)

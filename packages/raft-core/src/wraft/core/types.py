@@ -97,7 +97,7 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
 class Release(Struct, frozen=True, array_like=True, gc=False):
     """One version of the code of an app's State (``state_machine.releases``).
 
-    The hash also covers all earlier releases, so it tells apart two builds with the same number.
+    The hash of the code tells apart releases that two branches made with the same number.
     """
 
     number: Count

@@ -1,4 +1,4 @@
-"""Create, develop, build and serve WRaft web apps."""
+"""Create, develop, release, build and serve WRaft web apps."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         _parser().error(f"unrecognized arguments: {' '.join(others)}")
     if options.command == "dev" and not 0 <= (options.port or 0) <= 65535:
         _parser().error(f"argument --port: {options.port} is not a port from 0 to 65535")
-    commands = {"new": _new, "dev": _dev, "build": _build, "bundle": _bundle}
+    commands = {"new": _new, "dev": _dev, "release": _release, "build": _build, "bundle": _bundle}
     try:
         if options.command == "serve":
             from wraft.web.builder import serve  # noqa: PLC0415  (it needs an extra)
@@ -61,6 +61,15 @@ def _dev(options: argparse.Namespace) -> None:
         asyncio.run(serve_app(options.folder, options.port, _say, open_browser=options.open))
     except KeyboardInterrupt:  # during the build, or on Windows
         print()
+
+
+def _release(options: argparse.Namespace) -> None:
+    from wraft.web.builder import history, inspection, project  # noqa: PLC0415  (it needs an extra)
+
+    for name in options.apps:
+        app = project.read_app(project.find_app(name, project.find_root(Path.cwd())))
+        history.restore(app, options.sites, options.discard, _say)
+        inspection.release_app(app, _say, "amend" if options.amend else "release")
 
 
 def _build(options: argparse.Namespace) -> None:
@@ -109,9 +118,18 @@ def _parser() -> argparse.ArgumentParser:
     )
     dev.add_argument("--port", type=int, help="(default: the first free port from 8000)")
     dev.add_argument("--no-open", dest="open", action="store_false", help="do not open a browser")
-    _add_build_options(
-        commands.add_parser("build", help="build one or more apps into a static site")
-    )
+    release = commands.add_parser("release", help="save the State's code as the next release")
+    build = commands.add_parser("build", help="build one or more apps into a static site")
+    for command in release, build:
+        command.add_argument(
+            "apps",
+            nargs="*",
+            default=["."],
+            metavar="APP",
+            help="the folder of an app, or its name in apps/ (default: this folder)",
+        )
+    _add_release_options(release)
+    _add_build_options(build)
     bundle = commands.add_parser(
         "bundle", help="bundle WRaft for your own Pyodide or PyScript page"
     )
@@ -126,14 +144,27 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _add_build_options(build: argparse.ArgumentParser) -> None:
-    build.add_argument(
-        "apps",
-        nargs="*",
-        default=["."],
-        metavar="APP",
-        help="the folder of an app, or its name in apps/ (default: this folder)",
+def _add_release_options(release: argparse.ArgumentParser) -> None:
+    release.add_argument(
+        "--from",
+        dest="sites",
+        type=Path,
+        action="append",
+        default=[],
+        metavar="SITE",
+        help="restore lost releases from a site's folder or its APP/releases.json, as well as git",
     )
+    release.add_argument(
+        "--discard",
+        nargs="+",
+        default=[],
+        metavar="NAME",
+        help="first delete these releases, which must never have been deployed; * is a wildcard",
+    )
+    release.add_argument("--amend", action="store_true", help="accept edits to earlier releases")
+
+
+def _add_build_options(build: argparse.ArgumentParser) -> None:
     build.add_argument(
         "--out",
         type=Path,

@@ -25,7 +25,7 @@ from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 
-__all__ = ["StateChecks"]
+__all__ = ["StateChecks", "check_migrate"]
 
 _TIME_FRACTION: Final = 0.05
 """The fraction of the time that checks may use in the long run."""
@@ -237,6 +237,20 @@ class _CheckedMachine(StateMachine[Any, Any]):
             if found := difference(result, another, "the result"):
                 return found
         return difference(_timers(self), _timers(twin), "the timers")
+
+
+def check_migrate(kind: Any, data: object, version: int) -> str | None:
+    """Return why ``kind.migrate`` would convert this data differently on two members, or None."""
+
+    def run() -> object:
+        try:
+            return kind.migrate(deepcopy(data), version)
+        except Exception as error:  # noqa: BLE001 - failing on every member is deterministic
+            return type(error).__name__
+
+    with Watch(kind) as watch:
+        first = run()
+    return watch.error or _check_repeatable(lambda: difference(first, run(), "data"), watch)
 
 
 def _check_repeatable(again: Callable[[], str | None], watch: Watch) -> str | None:

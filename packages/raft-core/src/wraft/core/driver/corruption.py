@@ -341,6 +341,8 @@ class CorruptionCheck(Timed):
 
     def _check_replay(self, expected: DigestRecord) -> None:
         raft, machine = self._raft, self._machine
+        if machine.release and machine.releases.is_amended_after(machine.release):
+            return
         if (digest := self._digest(expected.index)) is None:
             return
         if fields := digest.differences(expected.parts, expected.failed_count):

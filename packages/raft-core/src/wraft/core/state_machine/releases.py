@@ -1,14 +1,18 @@
 """Releases: saved copies of a State's code, so that an update cannot rewrite history.
 
-``wraft web build`` writes them into the app's package::
+``wraft web release`` writes them into the app's package::
 
-    shop/_releases/__init__.py        RELEASES = [(hash, "shop.state:Shop", checksum), ...]
-    shop/_releases/r1/shop/state.py   release 1
+    shop/_releases/r1_HASH/__init__.py     STATE = "shop.state:Shop", and AMENDS
+    shop/_releases/r1_HASH/shop/state.py
 
+There is no index, so git merges two branches that each made a release 2 by keeping both.
+``AMENDS`` has the new checksums of earlier releases that were deliberately edited.
 A copy is imported only when the log needs it. ``StateMachine.use_release`` switches between them.
 """
 
 import ast
+import pkgutil
+import re
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache
@@ -16,11 +20,13 @@ from importlib import import_module
 from importlib.util import resolve_name
 from operator import attrgetter
 from pathlib import Path
+from types import ModuleType
 from typing import Any, Final
 
 from wraft.core.types import Release
 
 FOLDER: Final = "_releases"
+NAME: Final = re.compile(r"r(\d+)_([0-9a-f]{16})")
 
 _VIEW_PACKAGES: Final = ("wraft.web.", "js.", "pyodide.", "pyscript.")
 
@@ -33,11 +39,12 @@ class Releases:
         """Set by ``wraft web dev``, where the code is being edited and is not pinned or
         verified."""
         self._package = kind.__module__.partition(".")[0]
-        self._index = _read_index(self._package)
-        if self._index and self._index[-1][1] != f"{kind.__module__}:{kind.__qualname__}":
-            self._index = []
-        self.all = tuple(Release(place + 1, row[0]) for place, row in enumerate(self._index))
+        paths = getattr(sys.modules.get(self._package), "__path__", ())
+        self.all = tuple(one for path in paths for one in releases_in(Path(path, FOLDER)))
         """Oldest first."""
+        reference = f"{kind.__module__}:{kind.__qualname__}"
+        if self.all and reference != self._import(self.all[-1]).STATE:
+            self.all = ()
         self._is_edited = bool(self.all) and not self._is_latest(kind.__module__)
 
     @property
@@ -54,22 +61,29 @@ class Releases:
         """Explain why a release is not usable, and what to do about it."""
         uses = f"the cluster uses release {release.number} of the app"
         if release in self.all:
-            return f"{uses}, and this State is not a release: run the code that was built last"
-        if release.number <= len(self.all):
-            return f"{uses} from another build than this one: run the code that was deployed"
-        return f"{uses}, which this program lacks: update it"
+            return f"{uses}, and this State is not a release: run the code that was released last"
+        return (
+            f"{uses}, which this program lacks: update it, or restore {name_of(release)} with "
+            "`wraft web release`"
+        )
 
-    def load(self, number: int) -> Any:
+    def load(self, release: Release) -> Any:
         """Import a release and return its empty state. Exceptions from its code propagate."""
-        module, _, name = self._index[number - 1][1].partition(":")
-        return attrgetter(name)(import_module(f"{self._package}.{FOLDER}.r{number}.{module}"))()
+        copy = self._import(release)
+        return pkgutil.resolve_name(f"{copy.__name__}.{copy.STATE}")()
+
+    def is_amended_after(self, release: Release) -> bool:
+        """Whether a later release has deliberately changed how the log replays."""
+        return any(self._import(one).AMENDS for one in self.usable if one.number > release.number)
+
+    def _import(self, release: Release) -> ModuleType:
+        return import_module(f"{self._package}.{FOLDER}.{name_of(release)}")
 
     def _is_latest(self, module: str) -> bool:
         folder = Path(next(iter(sys.modules[self._package].__path__)))
         if sys.platform == "emscripten" or _file_of(module, folder) is None:
             return True  # The build has already compared them, or only bytecode is available.
-        saved = read_release(folder / FOLDER / f"r{len(self.all)}")
-        return is_same_code(extract(module, folder), saved)
+        return is_released(extract(module, folder), folder / FOLDER)
 
 
 releases_of: Final[Callable[[type], Releases]] = cache(Releases)
@@ -81,16 +95,28 @@ def stored_version(state: object) -> int:
     releases = releases_of(type(state))
     if not releases.all:
         return getattr(state, "state_version", 0)
-    return len(releases.all) + releases.is_draft  # A draft will become the next release.
+    return releases.all[-1].number + releases.is_draft  # A draft will become the next release.
 
 
-def _read_index(package: str) -> list[tuple[str, ...]]:
-    if not hasattr(sys.modules.get(package), "__path__"):
-        return []
-    try:
-        return list(import_module(f"{package}.{FOLDER}").RELEASES)
-    except ModuleNotFoundError:
-        return []
+def releases_in(folder: Path) -> list[Release]:
+    """Return the releases in a ``_releases`` folder, oldest first."""
+    names = {path.parent.name for path in folder.glob("*/__init__.py*")}
+    matches = filter(None, map(NAME.fullmatch, sorted(names)))
+    return sorted((Release(int(one[1]), one[2]) for one in matches), key=attrgetter("number"))
+
+
+def name_of(release: Release) -> str:
+    """Return the name of a release's folder."""
+    return f"r{release.number}_{release.hash}"
+
+
+def is_released(files: Mapping[str, str], folder: Path) -> bool:
+    """Whether this code is the latest release. If two share the highest number, neither is."""
+    releases = releases_in(folder)
+    latest = [name_of(one) for one in releases if one.number == releases[-1].number]
+    return len(latest) == 1 and is_same_code(
+        files, read_release(folder / latest[0]) | {"__init__.py": ""}
+    )
 
 
 # --- the code of a release ------------------------------------------------------------------------

@@ -367,7 +367,7 @@ class StateMachine(Generic[Command, Result]):
         if release not in self.releases.usable:
             raise MissingRelease(self.releases.explain_missing(release), release.number)
         try:
-            return Program(self.releases.load(release.number), release)
+            return Program(self.releases.load(release), release)
         except Exception as error:
             raise UnsupportedVersion(
                 f"release {release.number} of the app cannot be loaded ({error!r}): restore its "

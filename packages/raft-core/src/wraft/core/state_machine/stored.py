@@ -142,7 +142,7 @@ class StateDecoder:
         :param only_new: the data lacks only fields that have defaults
         """
         new_version = (
-            "make a new version (for a page, `wraft web build` does; otherwise give "
+            "make a new version (for a page, `wraft web release` does; otherwise give "
             f"{self._name} `state_version: ClassVar[int] = {written_by + 1}`)"
         )
         migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"

@@ -1,4 +1,4 @@
-"""The steps of a build that import the app: making its release, and drawing its empty view.
+"""The steps that import the app: making or checking its release, and drawing its empty view.
 
 The app's code runs in another process: `python -m wraft.web.builder.inspection`.
 """
@@ -12,27 +12,28 @@ import sys
 from functools import partial
 from html import escape
 from pathlib import Path
-from typing import Final
+from typing import Final, cast
 
 from wraft.web.builder import BuildError, Say
 from wraft.web.builder.project import App, read_app
-from wraft.web.builder.releases import make_release
+from wraft.web.builder.releases import Mode, make_release
 from wraft.web.html import Element, Node
 
 _VOID: Final = frozenset({"area", "br", "col", "hr", "img", "input", "source", "track", "wbr"})
 _NEEDS_A_BROWSER: Final = ("No module named 'js'", "No module named 'pyodide'")
 
 
-def release_app(app: App, say: Say) -> None:
-    """Make a release if the app's State has changed.
+def release_app(app: App, say: Say, mode: Mode = "release") -> None:
+    """Run `make_release`.
 
     :raises BuildError: the release fails its checks, or the app cannot be imported
     """
-    process = _run("release", app)
+    process = _run(mode, app)
     for line in process.stdout.splitlines():
         say(line)
     if process.returncode:
-        raise BuildError(f"{app.name} cannot be released. {process.stderr.strip()}")
+        verb = "built" if mode == "check" else "released"
+        raise BuildError(f"{app.name} cannot be {verb}. {process.stderr.strip()}")
 
 
 def empty_view(app: App, say: Say) -> str:
@@ -89,7 +90,7 @@ def _main(step: str, folder: str) -> None:
         if step == "draw":
             output.write(_draw(app))
         else:
-            make_release(app, partial(print, file=output))
+            make_release(app, partial(print, file=output), cast("Mode", step))
     except BuildError as error:
         sys.exit(str(error))
 

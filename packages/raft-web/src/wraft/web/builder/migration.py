@@ -5,15 +5,17 @@ No real data is needed, because examples covering every field are generated from
 
 from __future__ import annotations
 
+import ast
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import msgspec
 from msgspec import DecodeError, ValidationError, inspect, msgpack
 
 from wraft.core import SnapshotState
+from wraft.core.determinism import check_migrate
 from wraft.core.state_machine.introspection import app_name_of, types_of_apply
 from wraft.core.state_machine.stored import (
     CommandDecoder,
@@ -45,19 +47,35 @@ _PLAIN: Final[dict[type, Any]] = {
 }
 
 
-def check_migration(earlier: Sequence[Any], new: Any, say: Say) -> None:
-    """Check a new release against the earlier ones. Each is given as its empty state.
+class Loaded(NamedTuple):
+    """An imported release."""
 
-    :raises BuildError: existing data could not be loaded, or would be converted twice
+    number: int
+    state: Any
+    """Its empty state."""
+    files: dict[str, str]
+
+
+def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> None:
+    """Check a release against those with a lower number.
+
+    :raises BuildError: existing data or timers would be lost, or be converted wrongly
     """
-    kind, number = type(new), len(earlier) + 1
-    if earlier:
-        _compare_types(earlier[-1], new)
-        _warn_of_commands(earlier[-1], new, say)
+    number, new, kind = release.number, release.state, type(release.state)
+    earlier = [one for one in reversed(releases) if one.number < number]
+    for old in earlier:
+        _compare_types(old.state, new)
+        _check_commands(old, new, say if old.number == earlier[0].number else lambda _: None)
     if isinstance(new, SnapshotState):
         return  # Its `restore` reads a format that only the app knows.
-    for old_number, old in reversed(list(enumerate(earlier, 1))):
-        _check_states(old, old_number, StateDecoder(kind, number), say)
+    for old in earlier:
+        for data, _ in _states(old.state) if hasattr(kind, "migrate") else ():
+            if error := check_migrate(kind, msgpack.decode(data), old.number):
+                raise BuildError(  # The advice after the first sentence is meant for commands.
+                    f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
+                    "Compute new values only from `data` and constants, and sort any sets"
+                )
+        _check_states(old.state, old.number, StateDecoder(kind, number), say)
     for data, _ in _states(new):  # as the next release will
         with suppress(SchemaMismatch):
             migrated = StateDecoder(kind, number + 1).fit(msgpack.decode(data), number)
@@ -127,21 +145,39 @@ def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> Non
             raise BuildError(message) from error
 
 
-def _warn_of_commands(old: Any, new: Any, say: Say) -> None:
-    old_type, new_type = types_of_apply(old)[0], types_of_apply(new)[0]
+def _check_commands(old: Loaded, new: Any, say: Say) -> None:
+    """A page reports a pending change that it refuses, but nobody would notice a lost timer."""
+    old_type, new_type = types_of_apply(old.state)[0], types_of_apply(new)[0]
     decoder: CommandDecoder[Any] = CommandDecoder(new_type)
-    for example in _examples(inspect.type_info(old_type)):
-        _, is_valid = _encode(example, old_type)
+    info = inspect.type_info(old_type)
+    parts = info.types if isinstance(info, inspect.UnionType) else (info,)
+    commands = {getattr(one, "cls", type(one)).__name__: one for one in parts}
+    for name, command in commands.items():
         try:
-            if is_valid:
-                msgspec.convert(example, new_type, str_keys=True)
-            decoder.check(example)
+            for example in _examples(command):
+                if _encode(example, old_type)[1]:
+                    msgspec.convert(example, new_type, str_keys=True)
+                decoder.check(example)
         except DecodeError as error:
-            say(
-                f"warning: a pending change or a timer such as {example} from the previous release "
-                f"will be refused ({error})"
-            )
-            return
+            if name in _scheduled(old, set(commands)):
+                raise BuildError(
+                    f"Pending timers of release {old.number} call `{name}`, and would be dropped "
+                    f"({error}). Keep that command with its parameters. It may call its "
+                    "replacement, or do nothing"
+                ) from error
+            say(f"warning: a pending `{name}` of release {old.number} will be refused ({error})")
+
+
+def _scheduled(release: Loaded, commands: set[str]) -> set[str]:
+    """Return the commands passed to `call_at`. A variable may be any that the code refers to."""
+
+    def name(node: ast.AST) -> str:
+        return getattr(node, "attr", "") or getattr(node, "id", "")
+
+    nodes = [node for text in release.files.values() for node in ast.walk(ast.parse(text))]
+    calls = [node for node in nodes if isinstance(node, ast.Call) and name(node.func) == "call_at"]
+    passed = {name(argument) for call in calls for argument in call.args[1:2] or call.args}
+    return passed if passed <= commands else commands.intersection(map(name, nodes))
 
 
 def _states(empty: Any) -> Iterator[tuple[bytes, bool]]:

@@ -11,13 +11,12 @@ import json
 import pkgutil
 import re
 import runpy
-import shutil
 import sys
 import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final
+from typing import Any, Final, Literal
 from unittest.mock import MagicMock
 
 from wraft.core.determinism.values import difference
@@ -26,16 +25,18 @@ from wraft.core.state_machine.introspection import serializer_of, types_of_apply
 from wraft.core.state_machine.releases import (
     FOLDER,
     extract,
-    is_same_code,
+    name_of,
     read_release,
+    releases_in,
     releases_of,
 )
 from wraft.web.builder import BuildError, Say
-from wraft.web.builder.migration import check_migration
+from wraft.web.builder.history import add_release, release_command, write_files
+from wraft.web.builder.migration import Loaded, check_migration
 from wraft.web.builder.project import App
 
 _HEADER: Final = """\
-# Written by `wraft web build`. Commit this file and do not edit it: stored data depends on it.
+# Written by `wraft web release`. Commit this file and do not edit it: stored data depends on it.
 # ruff: noqa
 # ruff: noqa: PGH004
 # fmt: off
@@ -49,57 +50,65 @@ _INTROSPECTION: Final = re.compile(
 )
 
 
-def make_release(app: App, say: Say) -> None:
+Mode = Literal["check", "release", "amend"]
+"""Whether to write nothing, to add a release if needed, or to also accept edits to earlier ones."""
+
+
+def make_release(app: App, say: Say, mode: Mode = "release") -> None:
     """Check the app's releases, and add one if its State differs from the latest.
 
     :raises BuildError: the State cannot be pinned, or could lose data. Nothing was written
     """
     state = _find_state(app)
     kind, source = type(state), app.folder / "src"
-    package = source / kind.__module__.partition(".")[0]
+    package = _package_of(kind, source)
     folder, reference = package / FOLDER, f"{kind.__module__}:{kind.__qualname__}"
-    for other in source.glob(f"*/{FOLDER}/__init__.py"):
-        if other.parent != folder:
-            raise BuildError(f"{other.parent} has releases, so define the State in that package")
-    if package.with_suffix(".py").is_file():
-        raise BuildError(f"Releases need a package: move {package}.py to {package / '__init__.py'}")
     if not package.is_dir():
         if releases_of(kind).all and not releases_of(kind).own:
-            raise BuildError(f"{reference} has unreleased changes: build its own app first")
+            raise BuildError(f"{reference} has unreleased changes: release its own app first")
         say(
             f"warning: {app.name} gets no releases, because {reference} is not in a package in "
             f"{source}. A change to its commands would also change existing data"
         )
         return
     _check_state(state)
-    index = _read_index(folder)
-    earlier = [
-        _load(f"{package.name}.{FOLDER}.r{number}.{row[1]}", f"Release {number}")
-        for number, row in enumerate(index, 1)
-    ]
-    files, number = extract(kind.__module__, package), len(index) + 1
-    is_same_class = bool(index) and index[-1][1] == reference
-    if is_same_class and is_same_code(files, read_release(folder / f"r{number - 1}")):
-        _compare_modules(files, f"{package.name}.{FOLDER}.r{number - 1}")
+    saved, edited = _read_releases(folder, may_be_edited=mode == "amend")
+    files, earlier = extract(kind.__module__, package), list(saved.values())
+    for name in edited:
+        check_migration(earlier, saved[name], say)
+    if (own := releases_of(kind).own) and not edited:
+        _compare_modules(files, f"{package.name}.{FOLDER}.{name_of(own)}")
+        check_migration(earlier, earlier[-1], lambda _: None)  # A merge may have added releases.
+        if mode != "check":
+            say(f"{app.name} has no changes since release {own.number}")
         return
+    if mode == "check":
+        raise BuildError(
+            f"Its State has unreleased changes: run `{release_command(app)}`, and commit {folder}"
+        )
     _check_code(files, package)
+    files["__init__.py"] = f"STATE = {reference!r}\nAMENDS = {edited!r}\n"
     files = {name: _HEADER + text for name, text in files.items()}
+    number = earlier[-1].number + 1 if earlier else 1
     with tempfile.TemporaryDirectory() as scratch:
-        copy = Path(scratch, "_new_release")
-        for name, text in files.items():
-            (copy / name).parent.mkdir(parents=True, exist_ok=True)
-            (copy / name).write_text(text, encoding="utf-8", newline="\n")
+        write_files(copy := Path(scratch, "_new_release"), files)
         sys.path.append(scratch)
-        new = _load(f"{copy.name}.{reference}", "The copy of the State, which has no view code,")
+        _load(copy.name, "The copy of the State, which has no view code,")
         _compare_modules(files, copy.name)
-        check_migration(earlier, new, say)
-        shutil.copytree(copy, folder / f"r{number}")
-    checksum = _checksum(reference, files)
-    index.append((_hash([index[-1][0] if index else "", checksum]), reference, checksum))
-    rows = "".join(f"    {row!r},  # r{place}\n" for place, row in enumerate(index, 1))
-    text = f"{_HEADER}RELEASES = [  # hash, State, checksum\n{rows}]\n"
-    (folder / "__init__.py").write_text(text, encoding="utf-8", newline="\n")
+    check_migration(earlier, Loaded(number, state, files), say)  # Errors name the author's files.
+    write_files(folder, {"__init__.py": _HEADER})
+    add_release(folder / f"r{number}_{_checksum(files)}", files)
     say(f"made release {number} of {app.name}: commit {folder}")
+
+
+def _package_of(kind: type, source: Path) -> Path:
+    package = source / kind.__module__.partition(".")[0]
+    for other in source.glob(f"*/{FOLDER}"):
+        if other.parent != package and releases_in(other):
+            raise BuildError(f"{other} has releases, so define the State in that package")
+    if package.with_suffix(".py").is_file():
+        raise BuildError(f"Releases need a package: move {package}.py to {package / '__init__.py'}")
+    return package
 
 
 def _find_state(app: App) -> Any:
@@ -125,7 +134,7 @@ def _check_state(state: Any) -> None:
     methods = commands_of(kind).values()
     if getattr(kind, "state_version", 0) or any(method.latest_version for method in methods):
         raise BuildError(
-            f"Remove `state_version` and `since=` from {name}: the build numbers a page's releases"
+            f"Remove `state_version` and `since=` from {name}: a page has releases instead"
         )
     try:
         found = difference(state, kind(), name)
@@ -191,32 +200,34 @@ def _variables(module: ModuleType) -> dict[str, object]:
     }
 
 
-def _read_index(folder: Path) -> list[tuple[str, str, str]]:
-    """Return the rows of the index, after comparing them with the saved copies."""
-    path = folder / "__init__.py"
-    index = runpy.run_path(str(path))["RELEASES"] if path.is_file() else []
-    for number, (_, reference, checksum) in enumerate(index, 1):
-        copy = folder / f"r{number}"
-        if not (files := read_release(copy)):
-            raise BuildError(f"{copy} is missing: restore it from version control")
-        if (found := _checksum(reference, files)) != checksum:
-            raise BuildError(
-                f"{copy} was edited, which could change existing data: restore it and {path} from "
-                "version control. If the edit is deliberate and changes no result, replace the "
-                f"checksum {checksum} with {found} in that file"
-            )
-    if (unlisted := folder / f"r{len(index) + 1}").exists():
-        raise BuildError(
-            f"{unlisted} is not listed in {path}: restore that file from version control, or "
-            "delete the folder if that release was never deployed"
-        )
-    return index
+def _read_releases(
+    folder: Path, *, may_be_edited: bool
+) -> tuple[dict[str, Loaded], dict[str, str]]:
+    """Return the releases, oldest first, and the checksums of the edited ones, both by name."""
+    releases = {name_of(one): one for one in releases_in(folder)}
+    checksums = {name: one.hash for name, one in releases.items()}
+    for name in releases:
+        checksums |= runpy.run_path(str(folder / name / "__init__.py")).get("AMENDS", {})
+    saved, edited = {}, {}
+    for name, release in releases.items():
+        files = read_release(folder / name)
+        if (found := _checksum(files)) != checksums[name]:
+            if not may_be_edited:
+                raise BuildError(
+                    f"{folder / name} was edited, which could change existing data: restore it "
+                    "from version control. If the edit is deliberate, run `wraft web release "
+                    "--amend`"
+                )
+            edited[name] = found
+        state = _load(f"{folder.parent.name}.{FOLDER}.{name}", f"Release {name}")
+        saved[name] = Loaded(release.number, state, files)
+    return saved, edited
 
 
-def _load(reference: str, title: str) -> Any:
-    """Return the empty state of a copy."""
+def _load(copy: str, title: str) -> Any:
+    """Return the empty state of the copy in this package."""
     try:
-        state = pkgutil.resolve_name(reference)()
+        state = pkgutil.resolve_name(f"{copy}.{importlib.import_module(copy).STATE}")()
         types_of_apply(state)
         serializer_of(state, 0)
     except Exception as error:
@@ -227,9 +238,7 @@ def _load(reference: str, title: str) -> Any:
     return state
 
 
-def _checksum(reference: str, files: Mapping[str, str]) -> str:
-    return _hash([reference, sorted(files.items())])
-
-
-def _hash(parts: object) -> str:
-    return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:16]
+def _checksum(files: Mapping[str, str]) -> str:
+    """Leading comments do not count, because tools insert licence headers there."""
+    code = [(name, re.sub(r"\A(#.*\n|\n)*", "", files[name]).rstrip()) for name in sorted(files)]
+    return hashlib.sha256(json.dumps(code).encode()).hexdigest()[:16]

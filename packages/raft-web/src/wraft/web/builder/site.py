@@ -28,6 +28,7 @@ from wraft.web.builder.archives import (
     snapshot_name,
     unpackable,
 )
+from wraft.web.builder.history import RECORD, check_history, record_of
 from wraft.web.builder.inspection import empty_view, release_app
 from wraft.web.builder.pages import (
     PARTS,
@@ -103,7 +104,8 @@ def build(options: Options, say: Say) -> list[str]:
     if len(set(names)) != len(names):
         raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
     for app in apps if options.is_release else ():
-        release_app(app, say)
+        check_history(app, options.out, say)
+        release_app(app, say, "check")
     views = {app.name: "" if options.is_local else empty_view(app, say) for app in apps}
     cache = default_cache(root).resolve()
     with open_pyodide(root, cache, say) as pyodide:
@@ -114,6 +116,7 @@ def build(options: Options, say: Say) -> list[str]:
         say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
         for app in apps if options.is_release else ():
             house.check_releases(app.distribution, app.folder / "src", wheels)
+            out.write(f"{app.name}/{RECORD}", record_of(app))
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
         programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
         python = write_python(out, pyodide, shell, programs, _PRELOADED, is_local=options.is_local)

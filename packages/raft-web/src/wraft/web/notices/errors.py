@@ -117,8 +117,8 @@ Update = Literal["checking", "stale", "failed", "manual"]
 _OUTDATED: Final[dict[Update, str]] = {
     "checking": ". Updating…",
     "stale": (
-        ", but this site does not have it yet. Nothing is lost. The page updates automatically "
-        "when it arrives."
+        ", which this site does not have. Nothing is lost, but you may not see everything, and "
+        "changes stay pending until the site's owner publishes that version. Please tell them."
     ),
     "failed": (
         ", which could not be downloaded. Nothing is lost. Check your connection. This page keeps "
@@ -136,7 +136,7 @@ def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = Fal
             "the page: there may be a newer version."
         )
     if lacks_release or update == "manual":
-        return f"Another device uses a newer version of this page{_OUTDATED[update]}"
+        return f"The saved data needs another version of this page{_OUTDATED[update]}"
     return (
         "This version of the page cannot read the saved data, so the view may be incomplete. "
         "Nothing is lost. The page updates automatically when its developer has corrected that."
