@@ -166,7 +166,7 @@ class _Page(AppProcess):
         screens = Js(
             showScreen=partial(setattr, self, "screen"),
             showError=self._show_error,
-            requestUpdate=self._request_update,
+            requestUpdate=lambda _: self._request_update(),
         )
         if self.device.update_cache() and self._is_reload:
             self._request_update()

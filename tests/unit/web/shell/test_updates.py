@@ -65,7 +65,7 @@ async def test_a_page_that_cannot_apply_the_log_asks_for_an_update_and_says_how_
 async def test_somebody_elses_page_asks_the_user_to_reload_it() -> None:
     page = FakePage(Browser().settings)
     guest = Document(page.settings, page.window)
-    guest.request_update()
+    guest.request_update(lacks_release=True)
     assert "Reload the page." in outdated_notice(guest.update, lacks_release=True)
 
 

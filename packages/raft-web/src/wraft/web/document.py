@@ -204,10 +204,12 @@ class Document:
         """Whether the browser can connect to other devices. Otherwise it reaches only keepers."""
         return bool(getattr(self.window, "RTCPeerConnection", None))
 
-    def request_update(self) -> None:
+    def request_update(self, *, lacks_release: bool) -> None:
         """Reload the page as soon as the host has another version. Call it at each poll."""
         if self._screens is not None:
-            self.update = self._screens.requestUpdate()
+            outcome = self._screens.requestUpdate(lacks_release)
+            # An earlier check says nothing about a release that is needed only later.
+            self.update = outcome if lacks_release else "checking"
             self.redraw()
 
     def js_object(self, **fields: str) -> Any:

@@ -11,7 +11,6 @@ A copy is imported only when the log needs it. ``StateMachine.use_release`` swit
 """
 
 import ast
-import pkgutil
 import re
 import sys
 from collections.abc import Callable, Iterator, Mapping
@@ -70,7 +69,8 @@ class Releases:
     def load(self, release: Release) -> Any:
         """Import a release and return its empty state. Exceptions from its code propagate."""
         copy = self._import(release)
-        return pkgutil.resolve_name(f"{copy.__name__}.{copy.STATE}")()
+        module, _, name = copy.STATE.partition(":")
+        return attrgetter(name)(import_module(f"{copy.__name__}.{module}"))()
 
     def is_amended_after(self, release: Release) -> bool:
         """Whether a later release has deliberately changed how the log replays."""

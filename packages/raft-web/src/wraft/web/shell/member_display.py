@@ -169,7 +169,7 @@ class MemberDisplay:
             self.keeping.poll(status)
         self._poll_versions(status)
         if self._outdated_notice(status):
-            document.request_update()
+            document.request_update(lacks_release=self._lacks_release(status))
         if self._borrowed is not None:
             self._borrowed.poll(status)
             document.redraw()
@@ -277,9 +277,13 @@ class MemberDisplay:
             return mismatch_notice(status)
         return outdated_notice(
             self.document.update,
-            lacks_release=bool(status.missing_release) or isinstance(error, MissingRelease),
+            lacks_release=self._lacks_release(status),
             is_stuck=bool(status.stuck_entry),
         )
+
+    def _lacks_release(self, status: Status) -> bool:
+        error = self._borrowed and self._borrowed.error
+        return bool(status.missing_release) or isinstance(error, MissingRelease)
 
     def _keeper_notice(self, status: Status) -> str:
         return "" if self.keeping is None else self.keeping.notice(status)

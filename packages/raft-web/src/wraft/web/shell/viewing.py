@@ -62,8 +62,8 @@ class Viewing:
 
     def poll(self) -> None:
         """Poll for changes that raise no event. Call this periodically."""
-        if self._viewer.error:
-            self._document.request_update()
+        if error := self._viewer.error:
+            self._document.request_update(lacks_release=isinstance(error, MissingRelease))
         self._choose_screen()
         self._document.redraw()
 

@@ -83,10 +83,16 @@ async function update() {
 
 let outcome = "checking";
 let nextAttempt = 0;
+let lackedRelease = false;
 
 // The shell calls this at each poll while this version cannot continue. Returns "checking", "stale"
 // if the host has no other version, or "failed" if the host's version could not be downloaded.
-export function requestUpdate() {
+export function requestUpdate(lacksRelease = false) {
+  // The release may have been deployed since the previous check.
+  if (lacksRelease && !lackedRelease) {
+    if (nextAttempt === Infinity) return "checking";
+    [lackedRelease, outcome, nextAttempt] = [true, "checking", 0];
+  }
   if (performance.now() >= nextAttempt) {
     nextAttempt = Infinity;
     update()
