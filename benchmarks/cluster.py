@@ -12,11 +12,11 @@ import anyio
 import msgspec
 from anyio.to_thread import run_sync
 
-from wraft.core import Config, Node, RaftError, Role
+from wraft.core import Call, Config, Node, RaftError, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
-Member: TypeAlias = Node[KeyValueCommand, str | None]
+Member: TypeAlias = Node[KeyValue]
 
 IDS = tuple(letter * 16 for letter in "abc")
 TIMEOUT = 60.0
@@ -26,9 +26,9 @@ CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0)
 THRIFTY = msgspec.structs.replace(CONFIG, thrifty_delay=0.005)
 
 
-def command(number: int) -> Put:
+def command(number: int) -> Call[KeyValue, str | None]:
     """Return a command of 60 bytes, encoded, that writes one of 1000 keys."""
-    return Put(f"key {number % 1000:04}", f"value {number:024}")
+    return KeyValue.put(f"key {number % 1000:04}", f"value {number:024}")
 
 
 @asynccontextmanager

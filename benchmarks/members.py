@@ -15,7 +15,7 @@ from random import Random
 from statistics import mean
 from typing import Final, NamedTuple
 
-from wraft.core import Config
+from wraft.core import Call, Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver, NeededPeers
@@ -24,7 +24,7 @@ from wraft.core.driver.proposals import Proposals
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import bootstrap_record, first_record, restore
 from wraft.core.memory import Done
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId
 
@@ -93,7 +93,7 @@ class Member:
             records.append(bootstrap_record(node_id, "cluster"))
         restored = restore(Journal(records), node_id)
         proposals = Proposals.for_member(config, node_id, first=1)
-        machine: StateMachine[KeyValueCommand, str | None] = StateMachine(KeyValue())
+        machine: StateMachine[Call[KeyValue, str | None], str | None] = StateMachine(KeyValue())
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)
         self.peers: frozenset[NodeId] = frozenset()
@@ -124,7 +124,9 @@ class Member:
 
     def write(self, number: int) -> None:
         """Propose a command of 60 bytes."""
-        command = self._machine.encode_command(Put(f"key {number % 100:04}", f"value {number:024}"))
+        command = self._machine.encode_command(
+            KeyValue.put(f"key {number % 100:04}", f"value {number:024}")
+        )
         self.work(lambda: self.driver.submit(command, 10.0, lambda _: None))
 
     def append(self, record: bytes, done: Done, *, sync: bool) -> None:  # noqa: ARG002  see `Storage`

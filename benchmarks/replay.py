@@ -48,7 +48,7 @@ class Members:
     def __init__(self) -> None:
         self._waited = 0.0
 
-    def node(self, name: str, storage: MemoryStorage, network: MemoryNetwork) -> Node[Any, Any]:
+    def node(self, name: str, storage: MemoryStorage, network: MemoryNetwork) -> Node[Any]:
         """Return a member. The one called "first" begins the cluster."""
         return Node(
             Expenses(),

@@ -16,7 +16,7 @@ from wraft.coordination.state.queries import GetEntries
 from wraft.core import Config, Node, RaftError, Role, Transport
 from wraft.core.interfaces import Storage
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.tcp import TcpTransport
 
@@ -32,17 +32,17 @@ def make_storage(setup: wire.Setup) -> Storage:
     return SqliteStorage(path, cluster_name="bench", node_id=IDS[setup.position])
 
 
-def status(node: Node[Any, Any]) -> wire.Status:
+def status(node: Node[Any]) -> wire.Status:
     """Return the member's status."""
     found = node.status()
     ready = len(found.voters) == len(IDS) and not found.outgoing and found.leader is not None
     return wire.Status(ready, found.role is Role.LEADER, time.process_time(), found.snapshot_index)
 
 
-async def run_load(node: Node[Any, Any], load: wire.Load) -> wire.LoadResult | wire.Failed:
+async def run_load(node: Node[Any], load: wire.Load) -> wire.LoadResult | wire.Failed:
     """Run a closed loop with `Node.submit` or `Node.submit_read`."""
     ended: asyncio.Future[wire.LoadResult | wire.Failed] = asyncio.Future()
-    put = Put if isinstance(node.state, KeyValue) else coordination.Put
+    put = KeyValue.put if isinstance(node.state, KeyValue) else coordination.Put
 
     def write(number: int, done: Done) -> None:
         def answer(result: object) -> None:
@@ -75,7 +75,7 @@ async def run_member(setup: wire.Setup, transport: Transport) -> None:
     state: Any = KeyValue()
     if setup.coordination:
         state, config = coordination.Coordination(), replace(config, quota_bytes=QUOTA)
-    node: Node[Any, Any]
+    node: Node[Any]
     async with Node(
         state,
         node_id=IDS[setup.position],

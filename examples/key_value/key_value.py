@@ -6,37 +6,12 @@ from contextlib import suppress
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import TypeAlias
 
 import msgspec
 from anyio.from_thread import start_blocking_portal
 
-from wraft.core import BlockingNode, RaftError
+from wraft.core import BlockingNode, Context, RaftError, command
 from wraft.node import Member
-
-
-class Put(msgspec.Struct, frozen=True, tag="put"):
-    """Set a value."""
-
-    key: str
-    value: str
-
-
-class Replace(msgspec.Struct, frozen=True, tag="replace"):
-    """Set a value if the current value is `old` (compare-and-swap)."""
-
-    key: str
-    old: str
-    value: str
-
-
-class Delete(msgspec.Struct, frozen=True, tag="delete"):
-    """Delete a key."""
-
-    key: str
-
-
-Command: TypeAlias = Put | Replace | Delete
 
 
 class Store(msgspec.Struct):
@@ -44,25 +19,28 @@ class Store(msgspec.Struct):
 
     values: dict[str, str] = {}
 
-    def apply(self, command: Command) -> bool:
-        """Apply a command; return False if it was refused.
+    @command
+    def put(self, context: Context, key: str, value: str, old: str = "") -> bool:
+        """Set a value, unless `old` is given and differs from the current one (compare-and-swap).
 
         Each member checks its own copy of the state. The copies are identical, so they all agree.
         """
-        match command:
-            case Replace(key, old) if self.values.get(key) != old:
-                return False
-            case Put(key, value) | Replace(key, _, value):
-                self.values[key] = value
-            case Delete(key):
-                self.values.pop(key, None)
+        if old and self.values.get(key) != old:
+            return False
+        self.values[key] = value
+        return True
+
+    @command
+    def delete(self, context: Context, key: str) -> bool:
+        """Delete a key. This always succeeds."""
+        self.values.pop(key, None)
         return True
 
 
 class Server(ThreadingHTTPServer):
     """Handles each request in a separate thread."""
 
-    store: BlockingNode[Command, bool]
+    store: BlockingNode[Store]
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -79,14 +57,13 @@ class Handler(BaseHTTPRequestHandler):
         """Set a value. With `?old=`, set it only if the current value matches."""
         key, _, old = self.path[1:].partition("?old=")
         value = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        command = Replace(key, old, value) if old else Put(key, value)
-        self._answer(lambda store: store.propose(command))
+        self._answer(lambda store: store.propose(Store.put(key, value, old)))
 
     def do_DELETE(self) -> None:
         """Delete a value."""
-        self._answer(lambda store: store.propose(Delete(self.path[1:])))
+        self._answer(lambda store: store.propose(Store.delete(self.path[1:])))
 
-    def _answer(self, call: Callable[[BlockingNode[Command, bool]], str | bool | None]) -> None:
+    def _answer(self, call: Callable[[BlockingNode[Store]], str | bool | None]) -> None:
         try:
             result = call(self.server.store)
         except RaftError as error:  # For example, a majority of the members is down.

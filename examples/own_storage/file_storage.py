@@ -11,7 +11,7 @@ from pathlib import Path
 
 from wraft.core import Journal, Node
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 
 class FileStorage:
@@ -96,7 +96,7 @@ async def main() -> None:
                 bootstrap=True,
             )
             async with node:
-                print(await node.propose(Put("colour", colour)))  # the previous value
+                print(await node.propose(KeyValue.put("colour", colour)))  # the previous value
                 node.admin.take_snapshot()
 
 

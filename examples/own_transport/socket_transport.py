@@ -11,7 +11,7 @@ from pathlib import Path
 
 from wraft.core import Node
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 
 class SocketTransport:
@@ -106,7 +106,7 @@ async def main() -> None:
         ]
         for node in nodes:
             await stack.enter_async_context(node)
-        await nodes[2].propose(Put("colour", "red"))
+        await nodes[2].propose(KeyValue.put("colour", "red"))
         print(await nodes[1].read(lambda state: state.items))
 
 

@@ -5,7 +5,7 @@ import asyncio
 from js import document, location, window
 from msgspec import Struct
 
-from wraft.core import Node
+from wraft.core import Context, Node, command
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
 from wraft.transport.webrtc.browser.transport import BrowserTransport
@@ -16,7 +16,8 @@ class Counter(Struct):
 
     value: int = 0
 
-    def apply(self, amount: int) -> None:
+    @command
+    def add(self, context: Context, amount: int) -> None:
         self.value += amount
 
 
@@ -39,6 +40,6 @@ async def main() -> None:
     async with node:
         node.observe_state(draw)
         node.observe_status(draw)
-        button.onclick = lambda _: asyncio.ensure_future(node.propose(1))
+        button.onclick = lambda _: asyncio.ensure_future(node.propose(Counter.add(1)))
         draw()
         await asyncio.Event().wait()

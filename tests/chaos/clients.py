@@ -12,8 +12,7 @@ from random import Random
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.history import KEPT, QUEUED, History, Operation
 from tests.chaos.members.member import OPERATION_SECONDS, Member, Unavailable
-from wraft.core.state_machine.keyvalue import CompareAndSet, Put
-from wraft.testing.linearizability import Get
+from wraft.testing.linearizability import CompareAndSet, Get, Put
 
 KEYS = 4
 """The number of keys in use at one time. Windows write one of them through their queues."""

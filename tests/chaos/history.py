@@ -15,11 +15,22 @@ from typing import Any, Literal, Self
 import msgspec
 
 from tests.chaos.app.src.chaos.answers import Answer
-from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from wraft.core import Call
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.testing import linearizability
-from wraft.testing.linearizability import Get
+from wraft.testing.linearizability import CompareAndSet, Delete, Get, Put
 
 Operation = Get | Put | CompareAndSet
+
+
+def as_command(write: Put | Delete | CompareAndSet) -> Call[KeyValue, str | None]:
+    """Return the command that performs a write of the model."""
+    if isinstance(write, Put):
+        return KeyValue.put(write.key, write.value)
+    if isinstance(write, Delete):
+        return KeyValue.delete(write.key)
+    return KeyValue.compare_and_set(write.key, write.expected, write.value)
+
 
 QUEUED = "queued."
 """Begins the keys that windows write through their durable queue."""

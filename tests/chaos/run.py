@@ -26,8 +26,7 @@ from tests.chaos.plan import FaultKind, MemberKind, Setting, Step
 from tests.chaos.setup import make_cluster
 from tools.harness.display import XVFB, x_display
 from tools.harness.repository import revision
-from wraft.core.state_machine.keyvalue import Put
-from wraft.testing.linearizability import Get
+from wraft.testing.linearizability import Get, Put
 
 SAMPLE_SECONDS = 0.5
 FINISH_SECONDS = 8.0

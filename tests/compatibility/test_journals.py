@@ -13,7 +13,7 @@ from tests.headless.processes import wraft
 from wraft.core import Config, Node, Storage
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.node.member.member import Member
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
@@ -111,7 +111,7 @@ async def test_a_member_continues(place: str, tmp_path: Path) -> None:
             assert node.status().voters == (member,)
             assert len(node.status().tombstones) == 2
             assert await answers_to_what_was_proposed_before(network, member) == [0]
-            assert await node.propose(Put("new", "value")) == items.get("new")
+            assert await node.propose(KeyValue.put("new", "value")) == items.get("new")
             assert node.state == KeyValue({**ITEMS, "new": "value"})
 
 

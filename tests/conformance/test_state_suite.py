@@ -8,6 +8,7 @@ import pytest
 from msgspec import Struct
 
 from tests.conformance.outcomes import failure, failures, names
+from wraft.core import Context
 from wraft.core.interfaces import State
 from wraft.testing.conformance import StateConformance
 
@@ -24,7 +25,7 @@ class Counter(Struct):
 
     value: int = 0
 
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         self.value += command.by
         return self.value
 
@@ -32,10 +33,10 @@ class Counter(Struct):
 class RaisingCounter(Counter):
     """Correct: raises for the same commands on every member."""
 
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         if command.by < 0:
             raise ValueError("negative")
-        return super().apply(command)
+        return super().apply(command, context)
 
 
 class LacksAnnotations(Struct):
@@ -53,7 +54,7 @@ class StartsWithTime(Counter):
 class DecodesOtherType(Struct):
     value: int = 0
 
-    def apply(self, command: dict[str, Any]) -> int:
+    def apply(self, command: dict[str, Any], context: Context) -> int:
         self.value += 1
         return self.value
 
@@ -61,7 +62,7 @@ class DecodesOtherType(Struct):
 class ReturnsOtherType(Struct):
     value: int = 0
 
-    def apply(self, command: Increment) -> str:
+    def apply(self, command: Increment, context: Context) -> str:
         self.value += command.by
         return self.value  # type: ignore[return-value]
 
@@ -71,29 +72,29 @@ class ReturnsTuple(Struct):
 
     value: int = 0
 
-    def apply(self, command: Increment) -> list[int]:
+    def apply(self, command: Increment, context: Context) -> list[int]:
         self.value += command.by
         return (self.value,)  # type: ignore[return-value]
 
 
 class ReturnsTime(Counter):
-    def apply(self, command: Increment) -> int:
-        super().apply(command)
+    def apply(self, command: Increment, context: Context) -> int:
+        super().apply(command, context)
         return next(_clock)
 
 
 class RaisesWithTime(Counter):
-    def apply(self, command: Increment) -> int:
-        super().apply(command)
+    def apply(self, command: Increment, context: Context) -> int:
+        super().apply(command, context)
         raise ValueError(f"at {next(_clock)}")
 
 
 class StoresTime(Counter):
     changed: int = 0
 
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         self.changed = next(_clock)
-        return super().apply(command)
+        return super().apply(command, context)
 
 
 class SharesItems:
@@ -101,7 +102,7 @@ class SharesItems:
 
     items: ClassVar[list[int]] = []
 
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         self.items.append(command.by)
         return command.by
 
@@ -113,23 +114,23 @@ class SharesItems:
 
 
 class ChangesCommands(Counter):
-    def apply(self, command: Increment) -> int:
-        result = super().apply(command)
+    def apply(self, command: Increment, context: Context) -> int:
+        result = super().apply(command, context)
         command.by = 0
         return result
 
 
 class DoesNothing(Counter):
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         return 0
 
 
 class SavesPart(Counter):
     count: int = 0
 
-    def apply(self, command: Increment) -> int:
+    def apply(self, command: Increment, context: Context) -> int:
         self.count += 1
-        return super().apply(command) + self.count
+        return super().apply(command, context) + self.count
 
     def snapshot(self) -> bytes:
         return b"%d" % self.value
@@ -149,7 +150,7 @@ class CountsSnapshots(Counter):
         self.value = int(data)
 
 
-BROKEN: dict[str, tuple[type[State[Any, Any]], ...]] = {
+BROKEN: dict[str, tuple[type[State], ...]] = {
     "apply_has_type_annotations": (LacksAnnotations,),
     "commands_can_be_encoded": (DecodesOtherType,),
     "results_can_be_encoded": (ReturnsOtherType, ReturnsTuple),
@@ -165,16 +166,16 @@ BROKEN: dict[str, tuple[type[State[Any, Any]], ...]] = {
 
 
 def suite_of(
-    state: Callable[[], State[Any, Any]], given: Sequence[Increment] = (Increment(), Increment(-5))
+    state: Callable[[], State], given: Sequence[Increment] = (Increment(), Increment(-5))
 ) -> type[StateConformance]:
     class Suite(StateConformance):
-        def make(self) -> State[Any, Any]:
+        def make(self) -> State:
             return state()
 
         def commands(self) -> Sequence[Any]:
             return given
 
-        def encode(self, state: State[Any, Any]) -> bytes:
+        def encode(self, state: State) -> bytes:
             if isinstance(state, SharesItems):
                 return repr(state.items).encode()
             return super().encode(state)
@@ -190,12 +191,12 @@ def _no_items() -> None:
 @pytest.mark.parametrize(
     "test, state", [(test, state) for test, states in BROKEN.items() for state in states]
 )
-async def test_a_broken_state_fails(test: str, state: type[State[Any, Any]]) -> None:
+async def test_a_broken_state_fails(test: str, state: type[State]) -> None:
     assert await failure(suite_of(state), test) is not None
 
 
 @pytest.mark.parametrize("state", [Counter, RaisingCounter])
-async def test_a_correct_state_passes(state: type[State[Any, Any]]) -> None:
+async def test_a_correct_state_passes(state: type[State]) -> None:
     assert await failures(suite_of(state)) == {}
 
 

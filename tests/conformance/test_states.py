@@ -3,13 +3,11 @@
 from collections.abc import Sequence
 
 from bench.state import KEYS, MAX_VALUE, BenchState
-from bench.state import Command as BenchCommand
-from bench.state import Put as Write
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.coordination import Coordination
 from wraft.coordination.state import commands
 from wraft.core import Call
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.testing.conformance import StateConformance
 
 
@@ -17,18 +15,18 @@ class TestKeyValue(StateConformance):
     def make(self) -> KeyValue:
         return KeyValue()
 
-    def commands(self) -> Sequence[KeyValueCommand]:
+    def commands(self) -> Sequence[Call[KeyValue, str | None]]:
         return [
-            Put("a", "1"),
-            Put("a", "2"),
-            Put("", ""),
-            Put("é€😀", "\0"),
-            Delete("a"),
-            Delete("a"),
-            CompareAndSet("a", None, "3"),
-            CompareAndSet("a", None, "4"),
-            CompareAndSet("a", "3", "5"),
-            CompareAndSet("never", "there", "6"),
+            KeyValue.put("a", "1"),
+            KeyValue.put("a", "2"),
+            KeyValue.put("", ""),
+            KeyValue.put("é€😀", "\0"),
+            KeyValue.delete("a"),
+            KeyValue.delete("a"),
+            KeyValue.compare_and_set("a", None, "3"),
+            KeyValue.compare_and_set("a", None, "4"),
+            KeyValue.compare_and_set("a", "3", "5"),
+            KeyValue.compare_and_set("never", "there", "6"),
         ]
 
 
@@ -36,7 +34,7 @@ class TestTodoState(StateConformance):
     def make(self) -> TodoState:
         return TodoState()
 
-    def commands(self) -> Sequence[Call[None]]:
+    def commands(self) -> Sequence[Call[TodoState, None]]:
         return [
             TodoState.add("a", "  milk "),
             TodoState.add("a", "milk again"),
@@ -60,16 +58,16 @@ class TestBenchState(StateConformance):
     def make(self) -> BenchState:
         return BenchState()
 
-    def commands(self) -> Sequence[BenchCommand]:
+    def commands(self) -> Sequence[Call[BenchState, int]]:
         return [
-            Write(0, "1"),
-            Write(0, "2"),
-            Write(KEYS - 1, ""),
-            Write(1, "x" * MAX_VALUE),
-            Write(1, "x" * (MAX_VALUE + 1)),
-            Write(KEYS, "no such register"),
-            Write(-1, "no such register"),
-            Write(2, "é€😀"),
+            BenchState.put(0, "1"),
+            BenchState.put(0, "2"),
+            BenchState.put(KEYS - 1, ""),
+            BenchState.put(1, "x" * MAX_VALUE),
+            BenchState.put(1, "x" * (MAX_VALUE + 1)),
+            BenchState.put(KEYS, "no such register"),
+            BenchState.put(-1, "no such register"),
+            BenchState.put(2, "é€😀"),
         ]
 
 

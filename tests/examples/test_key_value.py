@@ -10,12 +10,14 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from examples.key_value.key_value import Command, Delete, Put, Replace, Store
+from examples.key_value.key_value import Store
 from tests.examples.services import running
 from tests.headless.processes import TIMEOUT
 from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
+from wraft.core import Call
+from wraft.testing import Replica
 from wraft.testing.conformance import StateConformance
 
 
@@ -23,24 +25,24 @@ class TestStore(StateConformance):
     def make(self) -> Store:
         return Store()
 
-    def commands(self) -> Sequence[Command]:
+    def commands(self) -> Sequence[Call[Store, bool]]:
         return [
-            Put("colour", "red"),
-            Replace("colour", "red", "blue"),
-            Replace("colour", "red", "green"),
-            Delete("colour"),
-            Delete("colour"),
-            Replace("colour", "blue", "red"),
-            Put("colour", "blue"),
+            Store.put("colour", "red"),
+            Store.put("colour", "blue", old="red"),
+            Store.put("colour", "green", old="red"),
+            Store.delete("colour"),
+            Store.delete("colour"),
+            Store.put("colour", "red", old="blue"),
+            Store.put("colour", "blue"),
         ]
 
 
 def test_a_value_is_replaced_only_if_it_is_the_expected_one() -> None:
-    store = Store()
-    assert store.apply(Put("colour", "red"))
-    assert not store.apply(Replace("colour", "green", "blue"))
-    assert store.apply(Replace("colour", "red", "blue"))
-    assert store.values == {"colour": "blue"}
+    store = Replica(Store())
+    assert store.propose(Store.put("colour", "red"))
+    assert not store.propose(Store.put("colour", "blue", old="green"))
+    assert store.propose(Store.put("colour", "blue", old="red"))
+    assert store.state.values == {"colour": "blue"}
 
 
 def request(url: str, value: str | None = None) -> str:

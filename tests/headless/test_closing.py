@@ -15,11 +15,11 @@ from tests.headless.processes import open_files
 from tests.waiting import eventually
 from wraft import introducer
 from wraft.core import NoLeader, OutcomeUnknown, RaftError, Stopped
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node import Member
 from wraft.transport.common.cluster_key import Durability, new_key
 
-One: TypeAlias = Member[KeyValueCommand, str | None]
+One: TypeAlias = Member[KeyValue]
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ async def write_until_it_fails(member: One, seconds: float) -> tuple[str, type[R
     while True:
         key = token_hex(8)
         try:
-            await member.node.propose(Put(key, "task"), timeout=seconds)
+            await member.node.propose(KeyValue.put(key, "task"), timeout=seconds)
         except RaftError as error:
             return key, type(error)
 
@@ -60,7 +60,7 @@ def write_in_a_thread(member: One, seconds: float) -> tuple[str, type[RaftError]
     while True:
         key = token_hex(8)
         try:
-            blocking.propose(Put(key, "thread"), timeout=seconds)
+            blocking.propose(KeyValue.put(key, "thread"), timeout=seconds)
         except RaftError as error:
             return key, type(error)
 
@@ -96,12 +96,12 @@ async def test_all_calls_end_and_the_other_members_continue(
     calls += [
         asyncio.ensure_future(run_sync(write_in_a_thread, closed, seconds)) for _ in range(16)
     ]
-    await other.node.propose(Put("k", "meanwhile"), timeout=60)
+    await other.node.propose(KeyValue.put("k", "meanwhile"), timeout=60)
     await close_first(closed)
     failed = dict(await asyncio.gather(*calls))
     raised = {*failed.values()}
     assert raised <= errors
     assert OutcomeUnknown in raised, "the others are only for commands that were never sent"
-    await other.node.propose(Put("k", "after"), timeout=60)
+    await other.node.propose(KeyValue.put("k", "after"), timeout=60)
     applied = await other.node.read(lambda state: set(state.items), timeout=60)
     assert {failed[key] for key in applied & failed.keys()} <= {OutcomeUnknown}

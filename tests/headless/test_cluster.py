@@ -16,7 +16,7 @@ import pytest
 from msgspec import Struct
 
 from tests.headless.processes import open_files
-from wraft.core import InvalidConfig, NoLeader, RaftError
+from wraft.core import Context, InvalidConfig, NoLeader, RaftError
 from wraft.core.errors import NondeterminismError
 from wraft.node.testing import LocalCluster, WaitTimedOut
 
@@ -26,7 +26,7 @@ each_transport = pytest.mark.parametrize("transport", ["webrtc", "tcp"])
 class Counter(msgspec.Struct):
     value: int = 0
 
-    def apply(self, add: int) -> int:
+    def apply(self, add: int, context: Context) -> int:
         self.value += add
         return self.value
 
@@ -219,7 +219,7 @@ def test_invalid_arguments_are_refused(tmp_path: Path) -> None:
 class Dice(Struct):
     throws: list[float] = []
 
-    def apply(self, command: bool) -> None:
+    def apply(self, command: bool, context: Context) -> None:
         self.throws.append(random.random() if command else 1.0)
 
 

@@ -18,12 +18,13 @@ pytestmark = [pytest.mark.slow, only_tcp]
 PROGRAM = """
 import random
 from msgspec import Struct
+from wraft.core import Context
 
 class Words(Struct):
     words: set[str] = set()
     luck: float = 0.0
 
-    def apply(self, text: str) -> float:
+    def apply(self, text: str, context: Context) -> float:
         self.words.update(text.split())
         if text == "dice":
             self.luck = random.random()

@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from wraft.core import Config
+from wraft.core import Config, Context
 from wraft.node.testing import LocalCluster
 
 pytestmark = pytest.mark.slow
@@ -18,12 +18,12 @@ MEMBERS = 12
 class Counter(msgspec.Struct):
     value: int = 0
 
-    def apply(self, add: int) -> int:
+    def apply(self, add: int, context: Context) -> int:
         self.value += add
         return self.value
 
 
-def is_linked_to_voters_only(cluster: LocalCluster[int, int]) -> bool:
+def is_linked_to_voters_only(cluster: LocalCluster[Counter]) -> bool:
     """Whether voters are connected to all, and learners to the voters."""
     statuses = [cluster[number].status() for number in cluster.running]
     running, voters = {status.node_id for status in statuses}, {*cluster.leader.status().voters}

@@ -7,7 +7,7 @@ from tests.waiting import eventually
 from wraft.core.journal.startup import MAX_NONCES
 from wraft.core.memory import MemoryStorage
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = pytest.mark.slow
@@ -41,5 +41,5 @@ async def test_two_of_three_voters_continue_after_one_was_opened_often_without_a
                 pass
         async with member(B, joining()) as b:
             await eventually(lambda: b.status().leader is not None)
-            await b.propose(Put("colour", "red"))
+            await b.propose(KeyValue.put("colour", "red"))
             await eventually(lambda: items(a) == {"colour": "red"})

@@ -24,14 +24,15 @@ SKIP = "force-new-cluster --skip"
 PROGRAM = """
 import os
 from msgspec import Struct
+from wraft.core import Context
 
 class Words(Struct):
     words: list[str] = []
 
-    def apply(self, word: COMMAND) -> int:
+    def apply(self, word: COMMAND, context: Context) -> int:
         self.words.append(str(word))
         if word == "recurse":
-            self.apply(word)
+            self.apply(word, context)
         if word == "die":
             os._exit(70)
         return len(self.words)

@@ -74,7 +74,7 @@ def test_no_write_fails_while_all_servers_are_updated(
     members[0].init()
     for member in members:
         member.run("wait")
-    take_back = '{"type": "take back", "item": "TEA"}'
+    take_back = '{"type": "take_back", "item": "TEA"}'
     client = Client(members)
     client.start()
     try:

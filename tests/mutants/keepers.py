@@ -150,8 +150,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client may name another member as its sender",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
         "core/driver/driver.py",
-        "and _names_sender(batch):",
-        "and (decode_session_commands(batch.data).sender == self.raft.node_id):",
+        "if _names_sender(batch):",
+        "if decode_session_commands(batch.data).sender == self.raft.node_id:",
     ),
     Mutant(
         "a rollback returns to the state before an installed snapshot",

@@ -8,10 +8,11 @@ from msgspec import Struct
 
 from tests.unit.storage.localstorage.browser import FakeBrowser
 from tests.waiting import eventually
+from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_STORED_BYTES
 from wraft.storage.localstorage import LocalStorage
 from wraft.storage.localstorage.area import QUOTA
@@ -22,7 +23,7 @@ WRITERS = 64
 
 def window(
     browser: FakeBrowser, network: MemoryNetwork, *, member: str = "a", session: str = SESSION
-) -> Node[KeyValueCommand, str | None]:
+) -> Node[KeyValue]:
     """A member whose journal is in the localStorage of a browser."""
     return Node(
         KeyValue(),
@@ -48,7 +49,9 @@ async def write(browsers: list[FakeBrowser], *, count: int, size: int, keys: int
 
         async def write_some(first: int) -> None:
             for number in range(first, count, WRITERS):
-                await nodes[number % len(nodes)].propose(Put(str(number % keys), "x" * size))
+                await nodes[number % len(nodes)].propose(
+                    KeyValue.put(str(number % keys), "x" * size)
+                )
 
         async with anyio.create_task_group() as group:
             for first in range(WRITERS):
@@ -83,7 +86,7 @@ async def test_several_clusters_share_the_quota() -> None:
         ]
         for number in range(200):
             for node in nodes:
-                await node.propose(Put(str(number % 16), "x" * 50_000))
+                await node.propose(KeyValue.put(str(number % 16), "x" * 50_000))
         assert [node.status().error for node in nodes] == [None] * 4
 
 
@@ -92,7 +95,7 @@ class Page(Struct):
 
     text: str = "x" * 20_000
 
-    def apply(self, command: str) -> str:
+    def apply(self, command: str, context: Context) -> str:
         return self.text
 
 
@@ -100,7 +103,7 @@ async def test_results_of_ended_sessions_are_dropped_from_snapshots() -> None:
     storage = MemoryStorage()
     sizes = []
     start = partial(
-        Node[str, str],
+        Node[Page],
         node_id="a" * 16,
         storage=storage,
         config=Config(trailing_entries=0),

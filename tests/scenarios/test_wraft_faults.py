@@ -13,7 +13,7 @@ from wraft.core.interfaces import Journal
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import COMMAND, Entry, Role, Term
@@ -138,7 +138,7 @@ def test_a_command_that_is_in_the_log_twice_is_applied_once() -> None:
     assert machine.state == Ledger([7])
 
 
-def node(storage: MemoryStorage) -> Node[KeyValueCommand, str | None]:
+def node(storage: MemoryStorage) -> Node[KeyValue]:
     return Node(
         KeyValue(),
         node_id=ID,
@@ -152,20 +152,20 @@ async def test_a_refused_write_leaves_a_journal_that_can_be_restored() -> None:
     """WRaft stores the index before the entry. A member with a full storage never started again."""
     storage = MemoryStorage()
     async with node(storage) as member:
-        await member.propose(Put("key", "stored"))
+        await member.propose(KeyValue.put("key", "stored"))
         storage.quota = storage.size + 10
         with pytest.raises(OutcomeUnknown, match="quota"):
-            await member.propose(Put("key", "refused"))
+            await member.propose(KeyValue.put("key", "refused"))
     storage.quota = None
     async with node(storage) as member:
-        assert await member.propose(Put("key", "new")) == "stored"
+        assert await member.propose(KeyValue.put("key", "new")) == "stored"
 
 
 async def test_a_damaged_record_is_detected() -> None:
     """WRaft's records have no checksum and no version."""
     storage = MemoryStorage()
     async with node(storage) as member:
-        await member.propose(Put("key", "value"))
+        await member.propose(KeyValue.put("key", "value"))
     record = storage.records[2]
     for position in range(len(record)):
         damaged = bytearray(record)

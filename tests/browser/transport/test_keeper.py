@@ -15,13 +15,13 @@ pytestmark = [pytest.mark.slow, pytest.mark.both]
 
 PAGE = """
 import secrets
-from wraft.core import Config, Node
+from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
 from wraft.transport.keeper.browser import BrowserKeeperTransport
 
 class Items:
     def __init__(self): self.items = []
-    def apply(self, item: str) -> list[str]:
+    def apply(self, item: str, context: Context) -> list[str]:
         self.items.append(item)
         return list(self.items)
     def snapshot(self): return "\\n".join(self.items).encode()

@@ -17,7 +17,7 @@ import msgspec
 
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.app.src.chaos.link_faults import NOTHING_BLOCKED, Blocked, to_json
-from tests.chaos.history import Operation
+from tests.chaos.history import Operation, as_command
 from tests.chaos.members.member import OPERATION_SECONDS, Invitation, Member, Unavailable
 from tests.chaos.members.throttle import Throttle
 from tests.chaos.plan import MemberKind
@@ -25,12 +25,13 @@ from tests.headless.processes import init
 from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
 from wraft.core import Status
-from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.member import requests
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.control_socket import LocalConnector
+from wraft.testing.linearizability import CompareAndSet, Put
 from wraft.transport.common.cluster_key import new_key
 
 T = TypeVar("T")
@@ -160,7 +161,7 @@ class Headless(Member):
 
     async def operate(self, operation: Operation) -> Answer:
         if isinstance(operation, Put | CompareAndSet):
-            command = msgspec.json.encode(operation)
+            command = msgspec.json.encode(as_command(operation))
             return await self._call(requests.Propose(command, OPERATION_SECONDS))
         return await self._call(requests.GetState(OPERATION_SECONDS), operation.key)
 

@@ -24,7 +24,7 @@ from tests.chaos.members.member import (
     Unavailable,
 )
 from wraft.core import Status
-from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from wraft.testing.linearizability import CompareAndSet, Put
 
 T = TypeVar("T")
 

@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 
-from wraft.core import Config, Node, RaftError
+from wraft.core import Config, Context, Node, RaftError
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc.native.transport import NativeTransport
@@ -25,12 +25,12 @@ class Values(msgspec.Struct):
 
     values: list[str] = []
 
-    def apply(self, add: str) -> int:
+    def apply(self, add: str, context: Context) -> int:
         self.values.append(add)
         return len(self.values)
 
 
-Member = Node[str, int]
+Member = Node[Values]
 
 
 def write(line: dict[str, Any]) -> None:

@@ -30,7 +30,7 @@ class Member:
     def __init__(self, node_id: str, network: MemoryNetwork, *, bootstrap: bool) -> None:
         self.storage = MemoryStorage()
         self.state = BenchState()
-        self.node: Node[Any, Any] = Node(
+        self.node: Node[Any] = Node(
             self.state,
             node_id=node_id,
             storage=self.storage,
@@ -92,6 +92,6 @@ async def alone() -> AsyncIterator[Member]:
         yield member
 
 
-def _is_settled(node: Node[Any, Any], count: int) -> bool:
+def _is_settled(node: Node[Any], count: int) -> bool:
     status = node.status()
     return len(status.voters) == count and not status.outgoing and status.leader is not None

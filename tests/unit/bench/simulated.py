@@ -10,7 +10,8 @@ from typing import Any
 from bench.load.generator import Load
 from bench.load.recorder import Phase
 from bench.plan import Plan
-from bench.state import BenchState, Put
+from bench.state import BenchState
+from wraft.core import Context
 from wraft.core.errors import RaftError
 
 TAG = "fedcba98"
@@ -84,7 +85,7 @@ class Cluster:
         self.calls = 0
         self.waiting: list[Callable[[], None]] = []
         self.started: list[float] = []
-        self.commands: list[Put] = []
+        self.commands: list[Any] = []
         self.outstanding = self.most_outstanding = 0
 
     def submit(
@@ -92,7 +93,7 @@ class Cluster:
     ) -> None:
         assert timeout is not None
         self.commands.append(command)
-        self._call(lambda: self.state.apply(command), done)
+        self._call(lambda: self._put(command), done)
 
     def submit_many(
         self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
@@ -100,11 +101,14 @@ class Cluster:
         assert timeout is not None
         listed = list(commands)
         self.commands += listed
-        self._call(lambda: [self.state.apply(command) for command in listed], done)
+        self._call(lambda: [self._put(command) for command in listed], done)
 
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         assert timeout is not None
         self._call(lambda: self.stale or self.state, done)
+
+    def _put(self, command: Any) -> int:
+        return self.state.put(Context(), command.key, command.value)
 
     def _call(self, effect: Callable[[], Any], done: Callable[[Any], None]) -> None:
         self.calls += 1

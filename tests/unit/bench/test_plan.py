@@ -9,7 +9,7 @@ from bench.plan import InvalidPlan, parse_plan
         ('{"outstanding": 0}', "outstanding must be 1 to 4,096, not 0"),
         ('{"outstanding": 4097}', "outstanding must be 1 to 4,096, not 4,097"),
         ('{"rate": 0}', "rate must be 0.1 to 1,000,000, not 0"),
-        ('{"payload": 23}', "payload must be 24 to 16,384, not 23"),
+        ('{"payload": 41}', "payload must be 42 to 16,384, not 41"),
         ('{"seconds": 0}', "seconds must be 0.1 to 86,400, not 0"),
         ('{"warm_up": -1}', "warm_up must be 0 to 3,600, not -1"),
         ('{"reads": 1.5}', "reads must be 0 to 1, not 1.5"),

@@ -8,7 +8,7 @@ import pytest
 import booking
 from booking.page import app, missing_items
 from booking.state import MAX_LENGTH, Plan, Slot
-from wraft.core import Refused
+from wraft.core import Call, Refused
 from wraft.web.testing import Visit
 
 
@@ -100,7 +100,7 @@ def test_another_version_restores_its_slots_and_bookings_but_replaces_no_booking
     visit.open("Ada").click("Take: Drill")
     other = Plan("Hut", {1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill", "b", "Bo"), 3: Slot("Saw")})
     for _, command in list(missing_items(visit.state, other)):
-        if command is not None:
+        if isinstance(command, Call):
             visit.replica.propose(command)
     assert list(missing_items(visit.state, other)) == [("Drill: Bo", None)]
     assert list(missing_items(visit.state, Plan("Tools"))) == [("Title: Tools", None)]

@@ -13,9 +13,8 @@ from tests.chaos.history import Entry, Operation
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import Fault, FaultKind
 from tests.chaos.run import queue_losses
-from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import Role
-from wraft.testing.linearizability import Get, check
+from wraft.testing.linearizability import Get, Put, check
 
 LINEARIZABLE, LOST, QUEUE, TERM, STOPPED, EQUAL, HEALTHY = range(7)
 UNKNOWN = object()

@@ -30,7 +30,7 @@ from wraft.node import Client
 
 def node_of(
     storage: MemoryStorage, state: Any = None, network: MemoryNetwork | None = None, name: str = A
-) -> Node[Any, Any]:
+) -> Node[Any]:
     return Node(
         state or Coordination(),
         node_id=name,
@@ -94,12 +94,12 @@ async def test_the_jump_happens_once_and_on_all_members_alike() -> None:
 
 
 @asynccontextmanager
-async def client_of(node: Node[Any, Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
+async def client_of(node: Node[Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
     """Return the calls of a client, and what moves it to another node."""
     client = Client(data_directory="")
     client._connector = links = MemoryConnector([node], Random(1))
 
-    def move(other: Node[Any, Any]) -> None:
+    def move(other: Node[Any]) -> None:
         links._servers = MemoryConnector([other], Random(1))._servers
         links.break_link()
 

@@ -28,7 +28,7 @@ def member(
     network: MemoryNetwork | None = None,
     storage: MemoryStorage | None = None,
     state: Any = None,
-) -> Node[Any, Any]:
+) -> Node[Any]:
     return Node(
         state or Coordination(),
         node_id=name,
@@ -39,7 +39,7 @@ def member(
     )
 
 
-async def fill(node: Node[Any, Any], cluster: Cluster, quota: int = QUOTA) -> None:
+async def fill(node: Node[Any], cluster: Cluster, quota: int = QUOTA) -> None:
     """Put keys until the state has the quota, and see that the next one is refused."""
     await eventually(lambda: node.status().quota.quota_bytes == quota)
     while not node.status().quota.refuses_growth:

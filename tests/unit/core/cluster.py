@@ -8,10 +8,10 @@ from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import NodeId, Role
 
-Member: TypeAlias = Node[KeyValueCommand, str | None]
+Member: TypeAlias = Node[KeyValue]
 
 A, B, C = (letter * 16 for letter in "abc")
 QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3)

@@ -6,6 +6,7 @@ from random import Random
 from msgspec.structs import replace
 
 from tests.unit.core.support import append, configured
+from wraft.core import Call
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Restored
@@ -13,7 +14,7 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, Role
@@ -69,7 +70,7 @@ class Rig:
         self.on_pumped: Callable[[], None] = lambda: None
         """How often the pump has run."""
         self.state = state or KeyValue()
-        self.machine: StateMachine[KeyValueCommand, str | None] = StateMachine(
+        self.machine: StateMachine[Call[KeyValue, str | None], str | None] = StateMachine(
             self.state, max_clients=max_clients
         )
         self.proposals = Proposals.for_member(self.config, "me", first=1)
@@ -151,7 +152,9 @@ class Rig:
     def submit(self, key: str = "k", value: str = "v", timeout: float = 5.0) -> list[object]:
         """Propose a Put. The returned list gets the answer."""
         answers: list[object] = []
-        self.driver.submit(self.machine.encode_command(Put(key, value)), timeout, answers.append)
+        self.driver.submit(
+            self.machine.encode_command(KeyValue.put(key, value)), timeout, answers.append
+        )
         return answers
 
     def wait(self, seconds: float) -> None:
@@ -203,5 +206,5 @@ def alone(config: Config | None = None) -> Rig:
 
 def command(client: str, sequence: int, key: str, *, proposed_at: int = 0) -> bytes:
     """Return the data of an entry with a Put of "v"."""
-    encoded = StateMachine(KeyValue()).encode_command(Put(key, "v"))
+    encoded = StateMachine(KeyValue()).encode_command(KeyValue.put(key, "v"))
     return encode_session_commands(SessionCommands(client, sequence, 0, (encoded,), proposed_at))

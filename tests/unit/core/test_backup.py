@@ -9,7 +9,7 @@ from tests.waiting import eventually
 from wraft.core import NoLeader, OperationRefused, UnsupportedVersion
 from wraft.core.journal.forced_recovery import force_new_cluster, restore_backup
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.anyio
 
@@ -27,7 +27,7 @@ async def test_a_backup_has_every_acknowledged_write_even_at_a_member_that_is_be
     async with three(network=network) as (a, _, c):
         term = a.status().term
         network.disconnect(A, C)
-        await a.propose(Put("x", "acknowledged"))
+        await a.propose(KeyValue.put("x", "acknowledged"))
         assert items(c) == {}
         with pytest.raises(NoLeader):
             await c.admin.backup(timeout=QUICK.heartbeat_interval)
@@ -45,7 +45,7 @@ async def test_a_restored_cluster_and_survivors_of_the_old_one_ignore_each_other
     """The old cluster may be of an earlier, the same or a later generation."""
     storage, network = MemoryStorage(), MemoryNetwork()
     async with member(A, storage=storage, bootstrap=True) as old:
-        await old.propose(Put("x", "saved"))
+        await old.propose(KeyValue.put("x", "saved"))
         backup = await old.admin.backup()
     for _ in range(recoveries):
         await force_new_cluster(storage, A, others_are_lost=True)
@@ -54,8 +54,8 @@ async def test_a_restored_cluster_and_survivors_of_the_old_one_ignore_each_other
         member(NEW, storage=await restored(backup), network=network) as new,
     ):
         await asyncio.sleep(10 * QUICK.election_timeout)
-        await old.propose(Put("old", ""))
-        await new.propose(Put("new", ""))
+        await old.propose(KeyValue.put("old", ""))
+        await new.propose(KeyValue.put("new", ""))
         assert (set(items(old)), set(items(new))) == ({"x", "old"}, {"x", "new"})
         assert new.status().other_clusters[A].cluster == old.status().cluster
         assert old.status().other_clusters[NEW].cluster == new.status().cluster
@@ -63,7 +63,7 @@ async def test_a_restored_cluster_and_survivors_of_the_old_one_ignore_each_other
 
 async def test_a_restored_cluster_gives_its_data_and_metadata_to_new_members() -> None:
     async with member(A, bootstrap=True) as old:
-        await old.propose(Put("x", "saved"))
+        await old.propose(KeyValue.put("x", "saved"))
         await old.admin.set_metadata({"name": b"value"})
         backup = await old.admin.backup()
     network = MemoryNetwork()
@@ -72,7 +72,7 @@ async def test_a_restored_cluster_gives_its_data_and_metadata_to_new_members() -
         member(B, network=network) as joined,
     ):
         await eventually(lambda: items(joined) == {"x": "saved"})
-        await joined.propose(Put("y", "new"))
+        await joined.propose(KeyValue.put("y", "new"))
         assert joined.admin.metadata == {"name": b"value"}
         assert joined.status().cluster == first.status().cluster
 

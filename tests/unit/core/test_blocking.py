@@ -15,7 +15,7 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
-from wraft.core import clients
+from wraft.core import Context, clients
 from wraft.core.clients import NodeThread
 from wraft.core.errors import (
     CommandFailed,
@@ -27,7 +27,7 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import BlockingNode, Node
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.real_clock
 
@@ -37,7 +37,7 @@ THREADS = 16
 class Sum(Struct):
     total: int = 0
 
-    def apply(self, number: int) -> int:
+    def apply(self, number: int, context: Context) -> int:
         if number < 0:
             raise ValueError("negative")
         self.total += number
@@ -52,13 +52,13 @@ def fail(_: Sum) -> None:
     raise TimeoutError("of the query")
 
 
-def summing(*, bootstrap: bool = True) -> Node[int, int]:
+def summing(*, bootstrap: bool = True) -> Node[Sum]:
     transport = MemoryNetwork().transport()
     return Node(Sum(), node_id=A, storage=MemoryStorage(), transport=transport, bootstrap=bootstrap)
 
 
 @pytest.fixture
-async def node() -> AsyncIterator[Node[int, int]]:
+async def node() -> AsyncIterator[Node[Sum]]:
     async with summing() as node:
         yield node
 
@@ -74,7 +74,7 @@ def loop() -> Iterator[asyncio.AbstractEventLoop]:
     loop.close()
 
 
-async def test_many_threads_can_propose_and_read_at_the_same_time(node: Node[int, int]) -> None:
+async def test_many_threads_can_propose_and_read_at_the_same_time(node: Node[Sum]) -> None:
     blocking = node.blocking()
     results: list[int] = []
 
@@ -90,7 +90,7 @@ async def test_many_threads_can_propose_and_read_at_the_same_time(node: Node[int
     assert sorted(results) == list(range(1, THREADS * 10 + 1))
 
 
-async def test_errors_are_raised_in_the_calling_thread(node: Node[int, int]) -> None:
+async def test_errors_are_raised_in_the_calling_thread(node: Node[Sum]) -> None:
     with pytest.raises(CommandFailed, match="negative"):
         await run_sync(node.blocking().propose, -1)
     with pytest.raises(ZeroDivisionError):
@@ -99,13 +99,13 @@ async def test_errors_are_raised_in_the_calling_thread(node: Node[int, int]) -> 
         await run_sync(node.blocking().read, fail)
 
 
-async def test_another_thread_gets_a_state_of_its_own(node: Node[int, int]) -> None:
+async def test_another_thread_gets_a_state_of_its_own(node: Node[Sum]) -> None:
     copy = await run_sync(node.blocking().state)
     await node.propose(1)
     assert (copy, node.state) == (Sum(0), Sum(1))
 
 
-async def test_all_other_methods_can_be_called_as_well(node: Node[int, int]) -> None:
+async def test_all_other_methods_can_be_called_as_well(node: Node[Sum]) -> None:
     index = await run_sync(
         node.blocking().call, lambda: node.admin.change_members(target_size=5, timeout=60)
     )
@@ -119,7 +119,7 @@ async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:
             await run_sync(partial(node.blocking().propose, 1, timeout=0.01))
 
 
-async def test_the_thread_of_the_node_cannot_wait_for_itself(node: Node[int, int]) -> None:
+async def test_the_thread_of_the_node_cannot_wait_for_itself(node: Node[Sum]) -> None:
     with pytest.raises(RuntimeError, match="await"):
         node.blocking().propose(1)
 
@@ -134,13 +134,13 @@ async def test_a_node_that_has_stopped_says_so() -> None:
 def test_the_end_of_the_event_loop_ends_every_call(loop: asyncio.AbstractEventLoop) -> None:
     errors: list[RaftError] = []
 
-    def propose(blocking: BlockingNode[int, int]) -> None:
+    def propose(blocking: BlockingNode[Sum]) -> None:
         try:
             blocking.propose(1, timeout=1000)
         except RaftError as error:
             errors.append(error)
 
-    async def main() -> tuple[BlockingNode[int, int], Thread]:
+    async def main() -> tuple[BlockingNode[Sum], Thread]:
         node = summing(bootstrap=False)
         await node.__aenter__()  # It is never stopped.
         thread = Thread(target=propose, args=(node.blocking(),))
@@ -163,7 +163,7 @@ def test_the_end_of_the_event_loop_cancels_a_call() -> None:
         started.set()
         await asyncio.sleep(1000)
 
-    def call(blocking: BlockingNode[int, int]) -> None:
+    def call(blocking: BlockingNode[Sum]) -> None:
         with pytest.raises(OutcomeUnknown) as caught:
             blocking.call(wait)
         errors.append(caught.value)
@@ -179,13 +179,13 @@ def test_the_end_of_the_event_loop_cancels_a_call() -> None:
     assert len(errors) == 1
 
 
-async def test_another_thread_can_send_a_message(node: Node[int, int]) -> None:
+async def test_another_thread_can_send_a_message(node: Node[Sum]) -> None:
     with pytest.raises(TooLarge):
         await run_sync(node.blocking().send_message, b"x" * 100_000)
 
 
 async def test_an_event_loop_that_closes_at_this_moment_takes_no_call(
-    node: Node[int, int], monkeypatch: pytest.MonkeyPatch
+    node: Node[Sum], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     thread = NodeThread()
     thread.loop = asyncio.new_event_loop()
@@ -193,11 +193,11 @@ async def test_an_event_loop_that_closes_at_this_moment_takes_no_call(
     thread.ident = 0
     monkeypatch.setattr(thread.loop, "is_running", lambda: True)
     with pytest.raises(Stopped, match="event loop"):
-        BlockingNode[int, int](node, thread).propose(1)
+        BlockingNode[Sum](node, thread).propose(1)
 
 
 async def test_a_forked_process_cannot_call_the_node(
-    node: Node[int, int], monkeypatch: pytest.MonkeyPatch
+    node: Node[Sum], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(os, "getpid", lambda: -1)
     with pytest.raises(Stopped, match="forked"):
@@ -210,11 +210,11 @@ async def test_a_forked_process_cannot_call_the_node(
 @pytest.mark.parametrize(
     "call",
     [
-        lambda node: node.submit(Put("k", "v"), print),
+        lambda node: node.submit(KeyValue.put("k", "v"), print),
         lambda node: node.submit_read(print),
         lambda node: node.status(),
         lambda node: node.admin.step_down(),
-        lambda node: asyncio.run(node.propose(Put("k", "v"))),
+        lambda node: asyncio.run(node.propose(KeyValue.put("k", "v"))),
         lambda node: asyncio.run(node.read(print)),
         lambda node: asyncio.run(node.admin.transfer_leadership()),
     ],
@@ -239,5 +239,5 @@ async def test_calls_for_another_thread_need_a_started_node() -> None:
     with pytest.raises(Stopped, match="not started"):
         node.blocking()
     async with node:
-        await run_sync(node.blocking().propose, Put("k", "v"))
+        await run_sync(node.blocking().propose, KeyValue.put("k", "v"))
         assert await node.read(lambda state: state.items) == {"k": "v"}

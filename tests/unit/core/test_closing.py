@@ -28,8 +28,8 @@ class World:
         self.network = MemoryNetwork()
         self.now = 0.0
 
-    async def start(self, name: str, **options: Any) -> Node[str, None]:
-        node: Node[str, None] = Node(
+    async def start(self, name: str, **options: Any) -> Node[Notes]:
+        node: Node[Notes] = Node(
             Notes(),
             node_id=name,
             transport=self.network.transport(),
@@ -40,7 +40,7 @@ class World:
         return await self.stack.enter_async_context(node)
 
 
-async def prepare(node: Node[str, None], storage: MemoryStorage) -> None:
+async def prepare(node: Node[Notes], storage: MemoryStorage) -> None:
     await node.admin.prepare_successor(storage, cluster="next", metadata={})
 
 

@@ -10,7 +10,16 @@ import pytest
 from msgspec.structs import replace
 
 from tests.waiting import eventually
-from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Removed, Role
+from wraft.core import (
+    Config,
+    Context,
+    InvalidConfig,
+    Node,
+    NoLeader,
+    OperationRefused,
+    Removed,
+    Role,
+)
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -37,7 +46,7 @@ class Items:
     def __init__(self) -> None:
         self.items: list[str] = []
 
-    def apply(self, item: str) -> list[str]:
+    def apply(self, item: str, context: Context) -> list[str]:
         self.items.append(item)
         return list(self.items)
 
@@ -89,7 +98,7 @@ class People:
         self.queues: dict[str, dict[int, bytes]] = {}
 
     @asynccontextmanager
-    async def visit(self, name: str) -> AsyncIterator[Node[str, list[str]]]:
+    async def visit(self, name: str) -> AsyncIterator[Node[Items]]:
         is_first = not self.storages
         storage = self.storages.setdefault(name, MemoryStorage())
         async with Node(
@@ -103,7 +112,7 @@ class People:
         ) as node:
             yield node
 
-    async def keep(self, node: Node[Any, Any], count: int = 1) -> None:
+    async def keep(self, node: Node[Any], count: int = 1) -> None:
         for _ in range(count):
             self.keepers.append(RunningKeeper(self.network, f"@{len(self.keepers)}"))
             await self.keepers[-1].start()

@@ -21,7 +21,7 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import NodeId, Role
 
 
@@ -127,9 +127,9 @@ async def test_a_restarted_cluster_has_its_state_and_accepts_commands() -> None:
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages) as members:
         for number in range(9):
-            await members[number % 3].propose(Put(str(number), "before"))
+            await members[number % 3].propose(KeyValue.put(str(number), "before"))
     async with three(storages) as members:
-        await members[1].propose(Put("k", "after"))
+        await members[1].propose(KeyValue.put("k", "after"))
         expected = {str(number): "before" for number in range(9)} | {"k": "after"}
         await eventually(lambda: all(items(one) == expected for one in members))
 
@@ -195,7 +195,7 @@ async def test_a_node_starts_only_once() -> None:
     async with node:
         with pytest.raises(Stopped, match="create a new one, with a new state"):
             await node.__aenter__()
-        await node.propose(Put("k", "1"))
+        await node.propose(KeyValue.put("k", "1"))
     with pytest.raises(Stopped, match="create a new one, with a new state"):
         await node.__aenter__()
     assert (storage.closed, transport.stopped) == (1, 1)
@@ -207,12 +207,12 @@ async def test_a_node_starts_only_once() -> None:
 async def test_a_stopped_node_shows_its_state_and_accepts_nothing() -> None:
     storage, transport, node = counted()
     async with node:
-        await node.propose(Put("k", "1"))
+        await node.propose(KeyValue.put("k", "1"))
     assert (storage.closed, transport.stopped) == (1, 1)
     assert node.status().error == "this node was stopped"
     assert items(node) == {"k": "1"}
     with pytest.raises(Stopped, match="takes no proposals"):
-        await node.propose(Put("k", "2"))
+        await node.propose(KeyValue.put("k", "2"))
 
 
 async def test_errors_in_the_block_are_raised_unchanged() -> None:
@@ -264,16 +264,16 @@ async def test_a_member_whose_storage_is_full_halts_and_the_others_continue() ->
         with pytest.raises(
             OutcomeUnknown, match="the storage refused a write: the storage is full"
         ):
-            await leader.propose(Put("k", "1"))
+            await leader.propose(KeyValue.put("k", "1"))
         assert "refused a write" in str(leader.status().error)
-        await others[0].propose(Put("l", "2"))
+        await others[0].propose(KeyValue.put("l", "2"))
         await eventually(lambda: all(len(one.status().connected) == 1 for one in others))
 
 
 async def test_the_only_member_shows_its_data_if_it_starts_with_a_full_storage() -> None:
     storage = MemoryStorage()
     async with member(bootstrap=True, storage=storage) as node:
-        await node.propose(Put("k", "v"))
+        await node.propose(KeyValue.put("k", "v"))
     storage.quota = 0
     async with member(storage=storage) as node:
         assert "refused a write" in str(node.status().error)
@@ -285,7 +285,7 @@ async def test_the_only_member_continues_after_a_loss_and_warns(
 ) -> None:
     storage = LossyStorage()
     async with member(bootstrap=True, storage=storage) as node:
-        await node.propose(Put("k", "v"))
+        await node.propose(KeyValue.put("k", "v"))
     storage.lose(kept=3)
     with caplog.at_level(logging.WARNING, logger="wraft.core"):
         async with member(storage=storage) as node:
@@ -297,7 +297,7 @@ async def test_a_member_of_three_recovers_after_a_loss() -> None:
     storage, network = LossyStorage(), MemoryNetwork()
     recovering: list[bool] = []
     async with three([MemoryStorage(), MemoryStorage(), storage], network) as members:
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         await members[2].__aexit__(None, None, None)
         storage.lose(kept=0)
         back = member(C, storage=storage, network=network)
@@ -330,10 +330,10 @@ async def test_observers_are_called_until_they_are_removed() -> None:
         node.observe_events(lambda _event: calls.append("event")),
     ]
     async with node:
-        await node.propose(Put("k", "1"))
+        await node.propose(KeyValue.put("k", "1"))
         assert set(calls) == {"applied", "state", "status", "event"}
         for remove in removals:
             remove()
         calls.clear()
-        await node.propose(Put("k", "2"))
+        await node.propose(KeyValue.put("k", "2"))
     assert calls == []

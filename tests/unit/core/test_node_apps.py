@@ -7,7 +7,7 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import QUICK, A, B
 from tests.waiting import eventually
-from wraft.core import Node, Stopped, WrongApp
+from wraft.core import Context, Node, Stopped, WrongApp
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 pytestmark = pytest.mark.anyio
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.anyio
 class Shop(Struct):
     total: int = 0
 
-    def apply(self, command: int) -> int:
+    def apply(self, command: int, context: Context) -> int:
         self.total += command
         return self.total
 
@@ -31,7 +31,7 @@ class Store(Shop):
 
 def member(
     state: Shop, name: str, network: MemoryNetwork, *, bootstrap: bool = False, storage: Any = None
-) -> Node[int, int]:
+) -> Node[Shop]:
     return Node(
         state,
         node_id=name,

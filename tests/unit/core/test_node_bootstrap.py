@@ -9,7 +9,7 @@ from tests.waiting import eventually
 from wraft.core import StorageFailed, prepare_bootstrap
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.timeline import Contents, Timeline
 
 
@@ -25,7 +25,7 @@ async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
             ]
             if not clusters:
                 nodes[0].admin.bootstrap()
-            await nodes[1].propose(Put("k", "v"))
+            await nodes[1].propose(KeyValue.put("k", "v"))
             for node in nodes:
                 await eventually(lambda node=node: node.status().voters == (A, B, C))  # type: ignore[misc]
                 clusters.add(node.status().cluster)
@@ -40,7 +40,7 @@ async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
 def with_items(**values: str) -> KeyValue:
     state = KeyValue()
     for key, value in values.items():
-        state.apply(Put(key, value))
+        state.items[key] = value
     return state
 
 
@@ -49,7 +49,7 @@ async def test_the_first_state_reaches_members_that_join_and_survives_a_restart(
     await prepare_bootstrap(storage, A, Contents(with_items(first="1"), Timeline()))
     async with member(A, storage=storage, network=network), member(B, network=network) as other:
         await eventually(lambda: items(other) == {"first": "1"})
-        assert await other.propose(Put("first", "2")) == "1"
+        assert await other.propose(KeyValue.put("first", "2")) == "1"
     async with member(A, storage=storage) as node:
         await eventually(lambda: items(node) == {"first": "2"})
 

@@ -19,18 +19,18 @@ from wraft.core.errors import (
     Stopped,
 )
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import Role
 
-PUT = Put("k", "v")
+PUT = KeyValue.put("k", "v")
 
 CALLS: list[tuple[Callable[[Member], Coroutine[Any, Any, Any]], type[RaftError]]] = [
     (lambda node: node.propose(PUT, timeout=1000), OutcomeUnknown),
     (lambda node: run_sync(partial(node.blocking().propose, PUT, timeout=1000)), OutcomeUnknown),
     (lambda node: node.admin.change_members(add=[B], timeout=1000), OutcomeUnknown),
     (lambda node: node.admin.transfer_leadership(timeout=1000), OutcomeUnknown),
-    (lambda node: node.read(len, timeout=1000), Stopped),
-    (lambda node: run_sync(partial(node.blocking().read, len, timeout=1000)), Stopped),
+    (lambda node: node.read(repr, timeout=1000), Stopped),
+    (lambda node: run_sync(partial(node.blocking().read, repr, timeout=1000)), Stopped),
 ]
 """Calls that wait for a leader, and how they end if the node is closed meanwhile."""
 
@@ -69,7 +69,7 @@ async def test_a_leader_whose_transport_is_stopped_first_ends_its_calls_in_time(
         with pytest.raises(OutcomeUnknown):
             await leader.propose(PUT, timeout=0.05)
         with pytest.raises(NoLeader):
-            await leader.read(len, timeout=0.05)
+            await leader.read(repr, timeout=0.05)
         await leader.__aexit__(None, None, None)
         others = [one for one in members if one is not leader]
         await eventually(lambda: any(one.status().role is Role.LEADER for one in others))

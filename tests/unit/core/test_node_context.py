@@ -22,7 +22,7 @@ pytestmark = pytest.mark.anyio
 NOON = 1.8e9
 
 
-def member(name: str = A, now: float = NOON, **options: Any) -> Node:
+def member(name: str = A, now: float = NOON, **options: Any) -> Node[Any]:
     options = {"storage": MemoryStorage(), "transport": MemoryNetwork().transport(), **options}
     return Node(
         Table(), node_id=name, config=QUICK, bootstrap=name == A, wall_clock=lambda: now, **options
@@ -99,7 +99,7 @@ class Senders(Struct):
 async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
     queue: dict[int, bytes] = {}
 
-    def start(name: str) -> Node[Any, Any]:
+    def start(name: str) -> Node[Any]:
         parts: Any = {"storage": MemoryStorage(), "transport": MemoryNetwork().transport()}
         return Node(Senders(), node_id=name, bootstrap=name == A, queue=queue, **parts)
 

@@ -14,7 +14,7 @@ from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import NodeId
 from wraft.core.wire.records import Incarnation
 
@@ -70,7 +70,7 @@ async def test_each_start_has_the_next_number() -> None:
     for number in range(1, 4):
         async with member(transport := Fencing(), storage) as node:
             assert transport.number == number
-            await node.propose(Put("k", "v"))
+            await node.propose(KeyValue.put("k", "v"))
             assert stored_incarnation(storage).start == number
             node.admin.take_snapshot()
     assert storage.stored_checkpoint is not None
@@ -84,7 +84,7 @@ async def test_the_nonces_of_earlier_starts_survive_a_restart() -> None:
             assert transport.nonces[:-1] == earlier
             assert len(bytes.fromhex(transport.nonces[-1])) == 8
             earlier = transport.nonces
-            await node.propose(Put("k", "v"))
+            await node.propose(KeyValue.put("k", "v"))
             node.admin.take_snapshot()
 
 
@@ -124,7 +124,7 @@ async def test_starts_are_recorded_only_for_transports_with_fencing() -> None:
 async def test_a_member_whose_start_cannot_be_recorded_only_shows_its_state() -> None:
     storage = MemoryStorage()
     async with member(Fencing(), storage) as node:
-        await node.propose(Put("k", "v"))
+        await node.propose(KeyValue.put("k", "v"))
     storage.quota = 0
     async with member(transport := Fencing(), storage) as node:
         assert "the storage is full" in str(node.status().error)
@@ -139,11 +139,11 @@ async def test_a_new_cluster_can_be_forced_from_a_clone() -> None:
     """That is the way back for the only member of a cluster."""
     storage = MemoryStorage()
     async with member(transport := Fencing(), storage) as node:
-        await node.propose(Put("k", "v"))
+        await node.propose(KeyValue.put("k", "v"))
         transport.superseded()
     await force_new_cluster(storage, A, others_are_lost=True)
     async with member(Fencing(), storage) as node:
-        assert await node.propose(Put("k", "w")) == "v"
+        assert await node.propose(KeyValue.put("k", "w")) == "v"
 
 
 async def test_a_superseded_member_halts_and_cannot_start_again() -> None:

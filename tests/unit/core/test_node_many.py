@@ -10,7 +10,7 @@ from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, C
 from tests.unit.core.support import lowered
 from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.wire.messages import APPLIED, EXPIRED, Answer
 
@@ -36,10 +36,10 @@ async def test_thousands_at_a_follower_get_their_results_in_order() -> None:
         leader, follower = leader_of(members), follower_of(members)
         values = [f"{number:040}" for number in range(2000)]
         _, results, _, _ = await asyncio.gather(
-            follower.propose(Put("k", "before")),
-            follower.propose_many(Put("k", value) for value in values),
-            follower.propose(Put("k", "after")),
-            leader.propose(Put("k", "other")),
+            follower.propose(KeyValue.put("k", "before")),
+            follower.propose_many(KeyValue.put("k", value) for value in values),
+            follower.propose(KeyValue.put("k", "after")),
+            leader.propose(KeyValue.put("k", "other")),
         )
         assert results[1:] == values[:-1]
 
@@ -48,19 +48,19 @@ async def test_nothing_is_proposed_if_one_is_invalid_or_all_are_too_much() -> No
     with lowered(MAX_PENDING=100):
         async with member(bootstrap=True) as node:
             with pytest.raises(TypeError):
-                await node.propose_many([Put("a", ""), 7])  # type: ignore[arg-type]
+                await node.propose_many([KeyValue.put("a", ""), 7])  # type: ignore[arg-type]
             with pytest.raises(TooLarge, match="propose fewer"):
-                await node.propose_many([Put("a", "x" * 100_000)] * 3)
+                await node.propose_many([KeyValue.put("a", "x" * 100_000)] * 3)
             with pytest.raises(TooLarge, match="propose fewer"):
-                await node.propose_many([Put("a", "")] * 101)
-            await node.propose_many([Put("b", "")] * 100)
+                await node.propose_many([KeyValue.put("a", "")] * 101)
+            await node.propose_many([KeyValue.put("b", "")] * 100)
             assert items(node) == {"b": ""}
 
 
 async def test_an_error_for_all_is_raised_and_a_cancelled_call_frees_its_room() -> None:
     with lowered(MAX_PENDING=100):
         async with member(B) as node:
-            puts = [Put("a", "")] * 60
+            puts = [KeyValue.put("a", "")] * 60
             waiting = asyncio.create_task(node.propose_many(puts))
             await asyncio.sleep(0)
             with pytest.raises(Overloaded):

@@ -32,7 +32,7 @@ from wraft.core.errors import (
     StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import Role
 
 D = "d" * 16
@@ -62,7 +62,7 @@ def has_leader(members: list[Member]) -> bool:
 
 async def test_a_follower_can_replace_a_member() -> None:
     async with four() as members:
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         follower = follower_of(members)
         removed = others(members[:3], follower)[0]
         remaining = others(members, removed)
@@ -72,17 +72,17 @@ async def test_a_follower_can_replace_a_member() -> None:
         assert all(one.status().tombstones == (removed.node_id,) for one in remaining)
         await eventually(lambda: removed.status().stopped_by(Removed))
         with pytest.raises(Removed):
-            await removed.propose(Put("k", "w"))
+            await removed.propose(KeyValue.put("k", "w"))
         assert items(removed) == {"k": "v"}
         await eventually(lambda: has_leader(remaining))
-        assert await remaining[0].propose(Put("k", "x")) == "v"
+        assert await remaining[0].propose(KeyValue.put("k", "x")) == "v"
 
 
 async def test_pending_requests_of_a_removed_member_fail() -> None:
     network, answers = MemoryNetwork(), list[object]()
     async with four(network) as members:
         network.disconnect(leader_of(members).node_id, D)
-        members[3].submit(Put("k", "v"), answers.append)
+        members[3].submit(KeyValue.put("k", "v"), answers.append)
         await members[0].admin.change_members(remove=[D])
         network.connect(leader_of(members).node_id, D)
         await eventually(lambda: bool(answers))
@@ -196,7 +196,7 @@ async def test_commands_during_a_transfer_are_applied_after_it() -> None:
         async with anyio.create_task_group() as tasks:
             tasks.start_soon(leader.admin.transfer_leadership)
             for _ in range(20):
-                leader.submit(Put("k", "v"), answers.append, timeout=60.0)
+                leader.submit(KeyValue.put("k", "v"), answers.append, timeout=60.0)
                 await anyio.lowlevel.checkpoint()
         await eventually(lambda: len(answers) == 20)
         assert set(answers) <= {None, "v"}
@@ -225,7 +225,7 @@ async def test_a_leader_transfers_its_role_before_it_stops() -> None:
     async with without_elections() as (leader, members):
         await leader.aclose()
         await eventually(lambda: has_leader(members[1:]))
-        assert await members[1].propose(Put("k", "v")) is None
+        assert await members[1].propose(KeyValue.put("k", "v")) is None
 
 
 async def test_a_cancelled_leader_transfers_its_role_too() -> None:
@@ -254,7 +254,7 @@ async def test_step_down_asks_another_voter_to_lead() -> None:
 async def test_a_member_that_restarts_alone_shows_all_that_it_showed_when_it_stopped() -> None:
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages, config=replace(QUICK, commit_save_delay=5000.0)) as members:
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
     for name, storage in zip((A, B, C), storages, strict=True):
         async with member(name, storage=storage) as alone:
@@ -273,7 +273,7 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
     network = MemoryNetwork()
     async with four(network) as members:
         isolated, learner = members[2], members[3]
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: items(isolated) == items(learner) == {"k": "v"})
         for one in (isolated, learner):
             for other in members[:2]:
@@ -287,7 +287,7 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
 
 async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
     async with three() as members:
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
         halted = leader_of(members)
         halted.halt(StorageFailed("its storage was cleared"))
@@ -295,8 +295,8 @@ async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
         assert halted.status().error == "its storage was cleared"
         assert halted.status().stopped_by(StorageFailed)
         with pytest.raises(Stopped):
-            await halted.propose(Put("k", "w"))
+            await halted.propose(KeyValue.put("k", "w"))
         remaining = others(members, halted)
         await eventually(lambda: has_leader(remaining))
-        await remaining[0].propose(Put("k", "x"))
+        await remaining[0].propose(KeyValue.put("k", "x"))
         assert items(halted) == {"k": "v"}

@@ -8,7 +8,7 @@ from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.waiting import eventually
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.anyio
 
@@ -24,8 +24,8 @@ async def see_other_cluster(here: Member, there: Member) -> None:
 
 async def stay_separate(network: MemoryNetwork, one: Member, other: Member) -> None:
     """Both accept a command, know of each other, and have only their own command."""
-    await one.propose(Put("x", "one"))
-    await other.propose(Put("x", "other"))
+    await one.propose(KeyValue.put("x", "one"))
+    await other.propose(KeyValue.put("x", "other"))
     network.connect(A, B)
     await see_other_cluster(one, other)
     await see_other_cluster(other, one)
@@ -42,7 +42,7 @@ def separated() -> MemoryNetwork:
 async def test_two_survivors_of_one_cluster() -> None:
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages) as members:
-        await members[0].propose(Put("y", "before"))
+        await members[0].propose(KeyValue.put("y", "before"))
     for name, storage in zip((A, B), storages, strict=False):
         await force_new_cluster(storage, name, others_are_lost=True)
     network = separated()
@@ -58,7 +58,7 @@ async def test_a_member_of_one_restore_does_not_follow_another_restore_of_that_b
     """Both have the same leader and term, but other entries: log matching would not notice."""
     first, old = MemoryStorage(), MemoryStorage()
     async with member(A, storage=first, bootstrap=True) as founder:
-        await founder.propose(Put("x", "backup"))
+        await founder.propose(KeyValue.put("x", "backup"))
     second = copy(first)
     second.records = [*first.records]
     for now, storage in enumerate((first, second), 1):
@@ -68,14 +68,14 @@ async def test_a_member_of_one_restore_does_not_follow_another_restore_of_that_b
         member(A, storage=first, network=network) as leader,
         member(B, storage=old, network=network) as follower,
     ):
-        await leader.propose(Put("x", "first"))
+        await leader.propose(KeyValue.put("x", "first"))
         await eventually(lambda: items(follower).get("x") == "first")
     network = separated()
     async with (
         member(A, storage=second, network=network) as leader,
         member(B, storage=old, network=network) as follower,
     ):
-        await leader.propose(Put("x", "second"))
+        await leader.propose(KeyValue.put("x", "second"))
         assert follower.status().cluster != leader.status().cluster
         network.connect(A, B)
         await eventually(lambda: B in leader.status().other_clusters)

@@ -16,7 +16,7 @@ from wraft.core.driver.audit import Audit
 from wraft.core.errors import InvalidConfig, OperationRefused
 from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import MAX_METADATA_BYTES
 from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
 
@@ -136,7 +136,7 @@ async def test_metadata_outlasts_a_restart_a_snapshot_and_a_forcing(lines: Lines
     await force_new_cluster(storage, A, others_are_lost=True, by="bob")
     async with member(storage=storage, network=network, config=CONFIG) as node:
         for _ in range(3):
-            await node.propose(Put("k", "v"))
+            await node.propose(KeyValue.put("k", "v"))
         (forced,) = lines()
         assert forced.endswith(f"by 'bob' through {A}: forced a new cluster, generation 1")
         node.admin.take_snapshot()
@@ -182,7 +182,7 @@ async def test_an_automatic_change_is_not_put_down_to_the_last_person(lines: Lin
 
 async def test_no_name_forges_a_line(lines: Lines) -> None:
     async with member(bootstrap=True) as node:
-        await node.propose(Put("k", "v"))
+        await node.propose(KeyValue.put("k", "v"))
         lines()
         evil = "x' through y: nothing\n\x1b[2K\u2028\u202e"
         await node.admin.set_metadata({evil: b""}, by=evil + "\udc80" + 10_000 * "z")

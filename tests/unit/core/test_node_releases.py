@@ -37,7 +37,7 @@ class Devices(People):
     """Each is killed at the end of its visit, so the next one replays its log."""
 
     @asynccontextmanager
-    async def open(self, name: str, app: Any) -> AsyncIterator[Node[Any, Any]]:
+    async def open(self, name: str, app: Any) -> AsyncIterator[Node[Any]]:
         is_first = not self.storages
         async with Node(
             app(),
@@ -52,14 +52,14 @@ class Devices(People):
             node.halt(Refused("killed"))
 
 
-async def enter(node: Node[Any, Any], command: Any) -> Any:
+async def enter(node: Node[Any], command: Any) -> Any:
     """Propose a command as a page does. Return its result or its error."""
     ended: list[Any] = []
     node.enqueue(command, ended.append)
     return (await eventually(lambda: ended))[0]
 
 
-async def enter_three(node: Node[Any, Any]) -> None:
+async def enter_three(node: Node[Any]) -> None:
     app: Any = type(node.state)
     for command in app.save("Typo", 26), app.save("Wrong"), app.save("Hotel"), app.delete(2):
         await enter(node, command)
@@ -77,7 +77,7 @@ async def test_a_new_rule_applies_only_to_new_commands(builds: Builds) -> None:
         assert data_of(ann.state) == THREE
 
 
-async def _use(node: Node[Any, Any], code: Code, rng: Random) -> None:
+async def _use(node: Node[Any], code: Code, rng: Random) -> None:
     """Enter random commands, and check that this code applies them."""
     app: Any = type(node.state)
     for _ in range(rng.randint(1, 8)):

@@ -128,7 +128,7 @@ class Site(People):
         """Set by ``write``. From then on members take a snapshot when they stop."""
 
     @asynccontextmanager
-    async def run(self, state: Any, name: str = "ann") -> AsyncIterator[Node[Any, Any]]:
+    async def run(self, state: Any, name: str = "ann") -> AsyncIterator[Node[Any]]:
         storage = self.storages.setdefault(name, MemoryStorage())
         async with Node(
             state,
@@ -156,17 +156,17 @@ class Site(People):
         return restore(await deepcopy(self.storages[name]).load(), name)
 
 
-async def write(node: Node[Any, Any]) -> None:
+async def write(node: Node[Any]) -> None:
     for title, year in ("Typo", 26), ("Wrong", 2026), ("Hotel", 2026):
         await node.propose(Expenses.save(title, year))
     await node.propose(Expenses.delete(2))
 
 
-async def titles(node: Node[Any, Any]) -> list[str]:
+async def titles(node: Node[Any]) -> list[str]:
     return await node.read(lambda state: [item.title for item in state.items.values()])
 
 
-async def mismatch(node: Node[Any, Any]) -> str:
+async def mismatch(node: Node[Any]) -> str:
     await eventually(lambda: node.status().comparison.replay_differs)
     return str(node.status().state_error)
 

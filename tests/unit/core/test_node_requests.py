@@ -21,6 +21,7 @@ from tests.unit.core.cluster import (
 )
 from tests.unit.core.support import lowered
 from tests.waiting import eventually
+from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import (
@@ -33,7 +34,7 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Role
@@ -46,7 +47,7 @@ class Sum(Struct):
 
     total: int = 0
 
-    def apply(self, command: int) -> int:
+    def apply(self, command: int, context: Context) -> int:
         if command > 9:
             raise ValueError(f"{command} is too much")
         if command == 5:
@@ -55,7 +56,7 @@ class Sum(Struct):
         return self.total
 
 
-def summing() -> Node[int, int]:
+def summing() -> Node[Sum]:
     transport = MemoryNetwork().transport()
     return Node(
         Sum(),
@@ -83,7 +84,7 @@ async def test_any_member_can_propose_and_gets_the_result() -> None:
     async with three() as members:
         for number, one in enumerate(members):
             before = str(number - 1) if number else None
-            assert await one.propose(CompareAndSet("k", before, str(number))) == before
+            assert await one.propose(KeyValue.compare_and_set("k", before, str(number))) == before
         await eventually(lambda: all(items(one) == {"k": "2"} for one in members))
 
 
@@ -94,7 +95,7 @@ async def test_all_members_apply_concurrent_commands_once_and_in_the_same_order(
             one.observe_applied(lambda command, _, keys=keys: keys.append(command.key))  # type: ignore[misc]
         async with anyio.create_task_group() as group:
             for number in range(60):
-                group.start_soon(members[number % 3].propose, Put(str(number), "x"))
+                group.start_soon(members[number % 3].propose, KeyValue.put(str(number), "x"))
         await eventually(lambda: all(len(keys) == 60 for keys in applied))
         assert len(set(applied[0])) == 60
         assert applied[0] == applied[1] == applied[2]
@@ -105,7 +106,7 @@ async def test_a_proposal_survives_the_loss_of_the_leader() -> None:
     async with three(network=network) as members:
         follower = follower_of(members)
         isolate(network, leader_of(members), members)
-        assert await follower.propose(Put("k", "1")) is None
+        assert await follower.propose(KeyValue.put("k", "1")) is None
 
 
 async def test_a_follower_that_loses_its_leader_does_not_know_the_outcome() -> None:
@@ -114,7 +115,7 @@ async def test_a_follower_that_loses_its_leader_does_not_know_the_outcome() -> N
         follower = follower_of(members)
         isolate(network, follower, members)
         with pytest.raises(OutcomeUnknown):
-            await follower.propose(Put("k", "1"), timeout=0.05)
+            await follower.propose(KeyValue.put("k", "1"), timeout=0.05)
 
 
 async def test_failed_commands_raise_command_failed() -> None:
@@ -137,7 +138,7 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
         assert [type(answer) for answer in answers[1:]] == [CommandFailed, OutcomeUnknown]
     answers.clear()
     async with member() as waiting:
-        waiting.submit(Put("k", "1"), answers.append)
+        waiting.submit(KeyValue.put("k", "1"), answers.append)
     assert [type(answer) for answer in answers] == [OutcomeUnknown]
 
 
@@ -158,7 +159,7 @@ async def test_an_error_from_a_peer_may_be_invalid_text() -> None:
     peer = network.transport()
     await peer.start(B, lambda _, __: None, lambda _: None)
     async with node:
-        node.submit(Put("k", "1"), answers.append)
+        node.submit(KeyValue.put("k", "1"), answers.append)
         peer.send(A, encode_message(ForwardReply(1, 0, (Answer(5, FAILED, b"bad \xff"),))))
         await eventually(lambda: bool(answers))
     assert str(answers[0]) == "bad \\xff"
@@ -172,7 +173,7 @@ async def test_every_member_reads_what_was_acknowledged() -> None:
     async with three(network=network) as members, member("d" * 16, network=network) as learner:
         await eventually(lambda: learner.status().leader is not None)
         for number in range(20):
-            await members[number % 3].propose(Put("k", str(number)))
+            await members[number % 3].propose(KeyValue.put("k", str(number)))
             for one in (*members, learner):
                 assert await one.read(value) == str(number)
 
@@ -181,13 +182,13 @@ async def test_an_isolated_leader_does_not_answer_reads() -> None:
     network = MemoryNetwork()
     async with three(network=network) as members:
         leader, follower = leader_of(members), follower_of(members)
-        await leader.propose(Put("k", "old"))
+        await leader.propose(KeyValue.put("k", "old"))
         isolate(network, leader, members)
         assert leader.status().role is Role.LEADER
         with pytest.raises(NoLeader) as caught:
             await leader.read(value, timeout=0.01)
         assert caught.value.leader == leader.node_id
-        await follower.propose(Put("k", "new"))
+        await follower.propose(KeyValue.put("k", "new"))
         for one in members:
             network.connect(leader.node_id, one.node_id)
         assert await leader.read(value) == "new"
@@ -213,7 +214,7 @@ async def test_submit_read_calls_back_with_the_state_or_the_error() -> None:
 # --- both ---------------------------------------------------------------------------------------
 
 REQUESTS: list[Callable[[Member, float | None], Awaitable[object]]] = [
-    lambda node, timeout: node.propose(Put("k", "1"), timeout=timeout),
+    lambda node, timeout: node.propose(KeyValue.put("k", "1"), timeout=timeout),
     lambda node, timeout: node.read(value, timeout=timeout),
 ]
 
@@ -292,9 +293,12 @@ async def test_queued_commands_survive_a_restart_without_a_majority() -> None:
     async with three(storages):
         pass
     async with member(A, storage=storages[0], queue=queue) as node:
-        node.enqueue(Put("k", "1"))
-        node.enqueue(Put("k", "2"))
-        assert [item.command for item in node.queued] == [Put("k", "1"), Put("k", "2")]
+        node.enqueue(KeyValue.put("k", "1"))
+        node.enqueue(KeyValue.put("k", "2"))
+        assert [item.command for item in node.queued] == [
+            KeyValue.put("k", "1"),
+            KeyValue.put("k", "2"),
+        ]
     assert len(queue) == 2
     network = MemoryNetwork()
     results: list[object] = []
@@ -314,10 +318,10 @@ async def test_a_halted_member_queues_commands_for_its_next_start() -> None:
     storage = MemoryStorage()
     async with member(A, storage=storage, queue=queue, bootstrap=True) as node:
         node.halt(StorageFailed("the disk is full"))
-        node.enqueue(Put("k", "1"))
+        node.enqueue(KeyValue.put("k", "1"))
         assert items(node) == {}
     with pytest.raises(Stopped):
-        node.enqueue(Put("k", "2"))
+        node.enqueue(KeyValue.put("k", "2"))
     async with member(A, storage=storage, queue=queue) as node:
         await eventually(lambda: items(node) == {"k": "1"})
 
@@ -364,7 +368,7 @@ async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
         port = node.serve_client("client", client)
         assert (port.proposed_at, port.state_version) == (0, 0)
         for key in ("k", "l"):
-            proposals.add(encode(Put(key, "v")), 0, 1, lambda _: None)
+            proposals.add(encode(KeyValue.put(key, "v")), 0, 1, lambda _: None)
             batch = proposals.take(0, port.proposed_at)
             port.propose(batch.request, batch.data)
             port.close()

@@ -8,7 +8,7 @@ from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.anyio
 
@@ -19,10 +19,10 @@ async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majorit
     network, storage = MemoryNetwork(), MemoryStorage()
     async with three([storage, MemoryStorage(), MemoryStorage()], network) as members:
         await members[0].admin.transfer_leadership(A)
-        await members[0].propose(Put("x", "committed"))
+        await members[0].propose(KeyValue.put("x", "committed"))
         network.disconnect(A, B)
         network.disconnect(A, C)
-        members[0].submit(Put("x", "only in its log"), lambda _: None)
+        members[0].submit(KeyValue.put("x", "only in its log"), lambda _: None)
         await eventually(lambda: members[0].status().leader is None)
     network = MemoryNetwork()
     async with (
@@ -44,7 +44,7 @@ async def test_a_state_is_sent_in_chunks_of_one_copy() -> None:
         member(A, network=network, config=config) as one,
         member(B, network=network, bootstrap=True, config=config) as other,
     ):
-        await other.propose(Put("x", "other" * 200))
+        await other.propose(KeyValue.put("x", "other" * 200))
         network.connect(A, B)
         await eventually(lambda: B in one.status().connected)
         copy, copies = KeyValue(), other._started().state_copies
@@ -52,14 +52,14 @@ async def test_a_state_is_sent_in_chunks_of_one_copy() -> None:
         async with anyio.create_task_group() as tasks:
             tasks.start_soon(one.admin.fetch_state, B, copy)
             await eventually(lambda: bool(copies._sending))
-            await other.propose(Put("x", "later" * 200))
+            await other.propose(KeyValue.put("x", "later" * 200))
             copies._transmit = transmit
         assert copy.items == {"x": "other" * 200}
 
 
 async def test_a_peer_without_a_newer_state_sends_none() -> None:
     async with three() as (one, other, _):
-        await other.propose(Put("x", "1"))
+        await other.propose(KeyValue.put("x", "1"))
         copy = KeyValue()
         assert (await one.admin.fetch_state(B, copy, newer_than=1000))[0] == 0
         assert copy.items == {}

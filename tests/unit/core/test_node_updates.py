@@ -47,9 +47,9 @@ class Old(Struct):
     state_version: ClassVar[int] = 1
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, context: Context) -> int:
         self.total += command.number
-        return self.apply(command) if command.number == ENDLESS else self.total
+        return self.apply(command, context) if command.number == ENDLESS else self.total
 
 
 class New(Struct):
@@ -71,7 +71,7 @@ class New(Struct):
         return self.total
 
 
-Sum: TypeAlias = Node[Any, int]
+Sum: TypeAlias = Node[Any]
 
 
 class Cluster:
@@ -84,7 +84,7 @@ class Cluster:
         self._storages = {name: MemoryStorage() for name in (A, B, C)}
         self._tasks: dict[str, tuple[asyncio.Task[None], asyncio.Event]] = {}
 
-    async def start(self, name: str, state: State[Any, int]) -> Sum:
+    async def start(self, name: str, state: State) -> Sum:
         """Start a member with this state. If it runs, stop it before."""
         await self.stop(name)
         node: Sum = Node(

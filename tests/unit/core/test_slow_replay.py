@@ -42,27 +42,27 @@ class Work(Struct):
             context.call_at(context.now + number, Work.work, fails=True)
 
 
-async def refusals(node: Node[Any, Any]) -> None:
+async def refusals(node: Node[Any]) -> None:
     for _ in range(COUNT):
         with suppress(Refused):
             await node.propose(Work.work(fails=True))
 
 
-async def refusals_in_one_entry(node: Node[Any, Any]) -> None:
+async def refusals_in_one_entry(node: Node[Any]) -> None:
     await node.propose_many([Work.work(fails=True)] * COUNT)
 
 
-async def failing_timers(node: Node[Any, Any]) -> None:
+async def failing_timers(node: Node[Any]) -> None:
     await node.propose(Work.plan())
     await anyio.sleep(COUNT + 1)
 
 
-async def slow_commands(node: Node[Any, Any]) -> None:
+async def slow_commands(node: Node[Any]) -> None:
     for _ in range(COUNT):
         await node.propose(Work.work(fails=False))
 
 
-Load = Callable[[Node[Any, Any]], Awaitable[None]]
+Load = Callable[[Node[Any]], Awaitable[None]]
 each_load = pytest.mark.parametrize(
     "load", [refusals, refusals_in_one_entry, failing_timers, slow_commands]
 )
@@ -82,7 +82,7 @@ def no_runs() -> Iterator[None]:
     RUNS.clear()
 
 
-def member(name: str, network: MemoryNetwork, storage: MemoryStorage) -> Node[Any, Any]:
+def member(name: str, network: MemoryNetwork, storage: MemoryStorage) -> Node[Any]:
     config = Config(target_size=1, election_timeout=5, learner_timeout=1000)
     options: dict[str, Any] = {"storage": storage, "transport": network.transport()}
     return Node(Work(), node_id=name, config=config, bootstrap=name == "ann", **options)

@@ -3,14 +3,14 @@
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import CONFIG, People
+from tests.unit.core.test_keepers import CONFIG, Items, People
 from tests.waiting import eventually
 from wraft.core import Node
 
 SMALL = replace(CONFIG, max_members=4, target_size=1, learner_timeout=1e6, propose_timeout=1)
 
 
-async def wait_until_admitted(node: Node[str, list[str]]) -> None:
+async def wait_until_admitted(node: Node[Items]) -> None:
     await eventually(lambda: node.node_id in node.status().learners, f"{node.node_id} to join")
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
-from wraft.core import Config, Node
+from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
 from wraft.introducer.cli import parse
 from wraft.introducer.websocket_server import Server
@@ -52,7 +52,7 @@ class Text:
     def __init__(self) -> None:
         self.text = ""
 
-    def apply(self, command: str) -> int:
+    def apply(self, command: str, context: Context) -> int:
         self.text = self.text + command[1:] if command.startswith("+") else command
         return len(self.text)
 
@@ -66,7 +66,7 @@ class Text:
 @asynccontextmanager
 async def member(
     port: int, name: str, storage: MemoryStorage, *, is_first: bool = False, **options: Any
-) -> AsyncIterator[tuple[Node[str, int], NativeKeeperTransport]]:
+) -> AsyncIterator[tuple[Node[Text], NativeKeeperTransport]]:
     transport = NativeKeeperTransport(KEY, f"ws://127.0.0.1:{port}/keeper/v1")
     async with Node(
         Text(),

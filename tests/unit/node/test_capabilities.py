@@ -9,13 +9,13 @@ from msgspec import Struct
 from examples.own_storage.file_storage import FileStorage
 from wraft.core import InvalidConfig, Node, Storage, interfaces
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.member.network import Network, TransportWithStats, parts_of
 from wraft.node.monitoring import Metrics
 from wraft.node.testing import PartitionedTransport, Partitions
 
 
-def node_with(storage: Storage, state: Struct | None = None) -> Node[Any, Any]:
+def node_with(storage: Storage, state: Struct | None = None) -> Node[Any]:
     transport = MemoryNetwork().transport()
     return Node(
         state or KeyValue(), node_id="a", storage=storage, transport=transport, bootstrap=True
@@ -41,7 +41,7 @@ def test_wrappers_have_the_capabilities_of_what_they_wrap() -> None:
 async def torn(tmp_path: Path) -> Path:
     path = tmp_path / "journal"
     async with node_with(FileStorage(path)) as node:
-        await node.propose(Put("key", "before"))
+        await node.propose(KeyValue.put("key", "before"))
     path.write_bytes(path.read_bytes() + b"r\0\1\0\0torn")
     return path
 
@@ -49,7 +49,7 @@ async def torn(tmp_path: Path) -> Path:
 async def test_a_measured_storage_keeps_a_write_after_a_torn_record(torn: Path) -> None:
     for previous in ("before", "after"):
         async with node_with(Metrics().measure(FileStorage(torn), "a")) as node:
-            assert await node.propose(Put("key", "after")) == previous
+            assert await node.propose(KeyValue.put("key", "after")) == previous
 
 
 async def test_a_torn_record_that_cannot_be_dropped_is_an_error(torn: Path) -> None:

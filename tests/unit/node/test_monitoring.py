@@ -9,7 +9,7 @@ from wraft.coordination import Cluster, Coordination
 from wraft.core import Config, Node
 from wraft.core.interfaces import BoundedStorage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.errors import NodeError
 from wraft.node.member.member import Member
 from wraft.node.monitoring import Metrics
@@ -45,7 +45,7 @@ async def test_prometheus_can_read_the_metrics_of_a_member() -> None:
         node = member.node
         await member.init(alone=True)
         for value in "xyz":
-            await node.propose(Put("k", value))
+            await node.propose(KeyValue.put("k", value))
         status, body = await fetch(port, b"GET /metrics HTTP/1.1")
         assert status == "HTTP/1.1 200 OK"
         values = dict(line.rsplit(" ", 1) for line in body.splitlines() if line[0] != "#")
@@ -78,7 +78,7 @@ async def test_a_member_is_healthy_while_it_runs_and_ready_while_it_can_read(
     async with Metrics().serve(node, "127.0.0.1", 0) as port:
         async with node:
             if has_cluster:
-                await node.propose(Put("k", "v"))
+                await node.propose(KeyValue.put("k", "v"))
             assert await fetch(port, b"GET /healthz HTTP/1.1") == ok
             expected = ok if has_cluster else (unavailable, "this member has no leader\n")
             assert await fetch(port, b"GET /readyz?verbose HTTP/1.1") == expected

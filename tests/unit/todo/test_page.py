@@ -397,6 +397,7 @@ def test_a_missing_item_that_two_people_add_appears_once(
     ann.go_offline()
     for window in ann, ben:
         for _, command in list(missing_items(visit.state, other)):
+            assert command
             window.room.propose(command)
     ann.go_online()
     assert (items(ann), visit.state.name) == ("A B+ C X Y", "Shop")
@@ -406,5 +407,6 @@ def test_a_missing_item_that_two_people_add_appears_once(
 def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState], ann: Page) -> None:
     other = TodoState({"x": Todo("A"), "b": Todo("X", completed=True)})
     ((text, command),) = missing_items(visit.state, other)
+    assert command
     ann.room.propose(command)
     assert (text, items(ann)) == ("X", "A B+ C X+")

@@ -14,7 +14,7 @@ THREE = [TodoState.add(key, title) for key, title in zip("abc", "ABC", strict=Tr
 TOO_LONG = "x" * (MAX_TITLE_LENGTH + 1)
 
 
-def after(*commands: Call[None]) -> TodoState:
+def after(*commands: Call[TodoState, None]) -> TodoState:
     """The list with the items A, B and C, after these commands."""
     replica = Replica(TodoState())
     for command in [*THREE, *commands]:
@@ -56,7 +56,7 @@ DONE = TodoState.set_completed("b", completed=True)
     ],
     ids=str,
 )
-def test_commands_change_the_list(commands: list[Call[None]], expected: str) -> None:
+def test_commands_change_the_list(commands: list[Call[TodoState, None]], expected: str) -> None:
     assert titles(after(DONE, *commands)) == expected
 
 
@@ -76,7 +76,9 @@ def test_commands_change_the_list(commands: list[Call[None]], expected: str) -> 
         (TodoState.rename("x" * 51), "at most 50 "),
     ],
 )
-def test_a_bad_command_is_refused_with_a_sentence(command: Call[None], reason: str) -> None:
+def test_a_bad_command_is_refused_with_a_sentence(
+    command: Call[TodoState, None], reason: str
+) -> None:
     with pytest.raises(Refused, match=reason):
         after(command)
 
@@ -106,7 +108,7 @@ commands = st.builds(
 
 
 @given(st.lists(commands))
-def test_no_command_fails_or_leaves_a_bad_title(history: list[Call[None]]) -> None:
+def test_no_command_fails_or_leaves_a_bad_title(history: list[Call[TodoState, None]]) -> None:
     replica = Replica(TodoState(), check_seconds=None)
     for command in [*THREE, *history]:
         with suppress(Refused):

@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from tests.unit.web.fake_page import FakePage
 from tests.unit.web.shell.test_window_member import make_member
-from wraft.core import Context, Node, Refused, command
+from wraft.core import Call, Context, Node, Refused, command
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.web import App, Room
 from wraft.web.testing import Visit
@@ -59,14 +59,14 @@ async def room(request: pytest.FixtureRequest, html: FakePage) -> AsyncIterator[
         yield window.room
         return
     storage, transport = MemoryStorage(), MemoryNetwork().transport()
-    node: Node[Any, Any] = Node(Battle(), node_id="a" * 16, storage=storage, transport=transport)
+    node: Node[Any] = Node(Battle(), node_id="a" * 16, storage=storage, transport=transport)
     async with node:
         yield make_member(html, node)
 
 
 @pytest.mark.parametrize("hidden", [Battle.fire(), Battle.salvo()])
 async def test_nothing_is_shown_from_a_command_that_is_not_optimistic_onwards(
-    room: Room[Battle], hidden: object
+    room: Room[Battle], hidden: Call[Battle, object]
 ) -> None:
     for change in Battle.say("before"), hidden, Battle.say("after"):
         room.propose(change)

@@ -24,8 +24,8 @@ class LinkReport(Struct, frozen=True, array_like=True):
     path: str = ""  # "direct", "relayed"; "" if the browser does not say
 
 
-class Report(Struct, frozen=True, array_like=True, tag=1):
-    """A command: a member's report of itself.
+class Report(Struct, frozen=True, array_like=True):
+    """A member's report of itself.
 
     It contains no time, as clocks differ: each window notes when it saw the report first.
     """

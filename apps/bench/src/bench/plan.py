@@ -13,7 +13,7 @@ from wraft.transport.common.decoding import JsonDecoder
 MAX_OUTSTANDING: Final = 4096
 """The most operations that a run has outstanding, in either loop."""
 
-MIN_COMMAND: Final = 24
+MIN_COMMAND: Final = 42
 """The smallest command in bytes: each value must be unique."""
 
 

@@ -10,6 +10,7 @@ from js import document, location
 
 from bench import __version__
 from bench.member_reports import Report
+from bench.state import BenchState
 from bench.view_models.members import link_reports
 from bench.view_models.report_schedule import ReportAges, ReportSchedule, is_watched
 from bench.view_models.run import RunModel
@@ -55,7 +56,7 @@ class Reporter:
         if self._schedule.is_due(own, now, watched=watched) and own.leader is not None:
             self._schedule.sent(own, now)
             with suppress(RaftError):  # the next report follows soon
-                self._member.submit(own, _ignore)
+                self._member.submit(BenchState.report(own), _ignore)
 
     async def poll_paths(self) -> None:
         """Periodically query the network path of each connection while the window is visible."""

@@ -7,12 +7,12 @@ writes, from which `measurement.linearizability` reconstructs their order.
 
 from __future__ import annotations
 
-from typing import Final, TypeAlias
+from typing import ClassVar, Final
 
-import msgspec
 from msgspec import Struct
 
 from bench.member_reports import Report, store_report
+from wraft.core import Context, Refused, command
 
 KEYS: Final = 64
 """The number of registers. Their keys are 0 to 63, so each takes one byte in a command."""
@@ -20,21 +20,8 @@ KEYS: Final = 64
 MAX_VALUE: Final = 16 * 1024
 """The longest value, in characters."""
 
-_TAG_AND_KEY: Final = 3  # bytes of the array's header, its tag and its key
-
-
-class Put(Struct, frozen=True, array_like=True, tag=0):
-    """A command: set register `key` to `value`. Its result is its number among all writes, from 1.
-
-    In MessagePack it takes 3 bytes, and the value: a header of 1 to 3 bytes, and 1 byte for each
-    ASCII character. `value_length` returns the length of a value for a command of a given size.
-    """
-
-    key: int
-    value: str
-
-
-Command: TypeAlias = Put | Report
+_OVERHEAD: Final = 21
+"""The bytes of an encoded `put` apart from its value: its name, its key and the field names."""
 
 
 class Register(Struct, frozen=True, array_like=True):
@@ -47,28 +34,28 @@ class Register(Struct, frozen=True, array_like=True):
 class BenchState(Struct):
     """The replicated registers, and the last report of each member."""
 
+    rollback: ClassVar[bool] = False
     registers: dict[int, Register] = {}
     writes: int = 0
     """The number of writes applied."""
     reports: dict[str, Report] = {}
     """Reports by member id, the newest last."""
 
-    def apply(self, command: Command) -> int:
-        """Apply a command; return the number of writes applied.
-
-        :raises ValueError: the key or the value is out of bounds; the state does not change
-        """
-        if not isinstance(command, Put):
-            store_report(self.reports, command)
-            return self.writes
-        key = command.key
+    @command
+    def put(self, context: Context, key: int, value: str) -> int:
+        """Set a register, and return the number of this write among all writes, from 1."""
         if not 0 <= key < KEYS:
-            raise ValueError(f"there is no register {key}: keys are 0 to {KEYS - 1}")
-        if len(command.value) > MAX_VALUE:
-            raise ValueError(f"a value has {MAX_VALUE} characters at most")
+            raise Refused(f"there is no register {key}: keys are 0 to {KEYS - 1}")
+        if len(value) > MAX_VALUE:
+            raise Refused(f"a value has {MAX_VALUE} characters at most")
         self.writes += 1
-        self.registers[key] = Register(command.value, self.writes)
+        self.registers[key] = Register(value, self.writes)
         return self.writes
+
+    @command
+    def report(self, context: Context, report: Report) -> None:
+        """Replace a member's last report."""
+        store_report(self.reports, report)
 
     def read(self, key: int) -> Register | None:
         """Return a register; None if it was never written."""
@@ -76,21 +63,16 @@ class BenchState(Struct):
 
 
 def value_length(command_bytes: int) -> int:
-    """Return the length of an ASCII value that makes a `Put` of `command_bytes` bytes.
+    """Return the length of an ASCII value that makes a `put` of `command_bytes` bytes.
 
     Two sizes are impossible in MessagePack: there the command is one byte longer.
     """
-    length = command_bytes - _TAG_AND_KEY - 1
-    while _TAG_AND_KEY + _header(length) + length > command_bytes:
+    length = command_bytes - _OVERHEAD - 1
+    while _OVERHEAD + _header(length) + length > command_bytes:
         length -= 1
-    if _TAG_AND_KEY + _header(length) + length < command_bytes:
+    if _OVERHEAD + _header(length) + length < command_bytes:
         length += 1
     return length
-
-
-def encoded_size(command: Put) -> int:
-    """Return the size of a command in bytes, as members store and send it, without its envelope."""
-    return len(msgspec.msgpack.encode(command))
 
 
 def _header(length: int) -> int:

@@ -34,7 +34,7 @@ class Undo(NamedTuple):
     """What the user has done, in words, and the commands that revert it."""
 
     text: str
-    commands: list[Call[None]]
+    commands: list[Call[TodoState, None]]
 
 
 @dataclass
@@ -182,7 +182,7 @@ def _in_words(todos: dict[str, Todo]) -> str:
     return f"“{next(iter(todos.values())).title}”" if len(todos) == 1 else f"{len(todos)} items"
 
 
-def _offer_undo(room: Room[TodoState], text: str, commands: list[Call[None]]) -> None:
+def _offer_undo(room: Room[TodoState], text: str, commands: list[Call[TodoState, None]]) -> None:
     if commands:
         _show_undo(room, [*room.local(Window).undo, Undo(text, commands)])
 

@@ -260,7 +260,9 @@ CREDITS = h.footer(
 )
 
 
-def missing_items(state: TodoState, other: TodoState) -> Iterator[tuple[str, Call[None] | None]]:
+def missing_items(
+    state: TodoState, other: TodoState
+) -> Iterator[tuple[str, Call[TodoState, None] | None]]:
     """Return the name, items and ticks that only another version has, comparing items by title.
 
     Every device derives the same id, so an item that two people add appears once.

@@ -30,7 +30,7 @@ def test_numbers_may_have_spaces_and_commas() -> None:
         ("outstanding", "1.5", "Concurrency must be a whole number, not 1.5."),
         ("outstanding", "inf", "Concurrency must be a whole number, not inf."),
         ("outstanding", "4097", "Concurrency must be 1 to 4,096, not 4,097."),
-        ("payload", "3", "Command size must be 24 to 16,384, not 3."),
+        ("payload", "3", "Command size must be 42 to 16,384, not 3."),
         ("reads", "101", "Reads must be 0 to 100 %, not 101."),
         ("seconds", "nan", "Duration must be 0.1 to 86,400, not nan."),
         ("warm_up", "-1", "Warm-up must be 0 to 3,600, not -1."),

@@ -9,11 +9,10 @@ from typing import Any, TypeAlias
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
-from wraft.coordination.state.commands import Command
 from wraft.core import Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
-Member: TypeAlias = Node[Command, int]
+Member: TypeAlias = Node[Coordination]
 
 
 class Members:
@@ -69,9 +68,9 @@ async def alone() -> AsyncIterator[Cluster]:
 
 
 @asynccontextmanager
-async def member(state: Any = None) -> AsyncIterator[Node[Any, Any]]:
+async def member(state: Any = None) -> AsyncIterator[Node[Any]]:
     """Start a cluster of one member."""
-    node: Node[Any, Any] = Node(
+    node: Node[Any] = Node(
         state or Coordination(),
         node_id=A,
         storage=MemoryStorage(),

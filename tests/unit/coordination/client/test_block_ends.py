@@ -31,7 +31,7 @@ class Failing(NodeConnection):
 class LosesAnswer(NodeConnection):
     """The first command that gives something back gets no answer."""
 
-    def __init__(self, node: Node[Any, Any], *, is_applied: bool = True) -> None:
+    def __init__(self, node: Node[Any], *, is_applied: bool = True) -> None:
         super().__init__(node)
         self.node = node
         self.is_applied = is_applied

@@ -84,7 +84,7 @@ async def test_threads_can_stop_waiting() -> None:
 class Interrupted(NodeConnection):
     """The user interrupts each call, which keeps running in the thread of the member."""
 
-    def __init__(self, node: Node[Any, Any]) -> None:
+    def __init__(self, node: Node[Any]) -> None:
         super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self.calls: list[asyncio.Future[Any]] = []
@@ -115,7 +115,7 @@ async def test_a_lock_for_which_an_interrupted_thread_waited_is_given_back() -> 
 class Alarm(NodeConnection):
     """The handler of a signal raises in the first call: while it waits, or just at its end."""
 
-    def __init__(self, node: Node[Any, Any], *, is_late: bool) -> None:
+    def __init__(self, node: Node[Any], *, is_late: bool) -> None:
         super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self._is_late = is_late

@@ -18,7 +18,7 @@ from wraft.core import Node, NoLeader
 class Unreliable(NodeConnection):
     """Finds no leader for the first commands of some types."""
 
-    def __init__(self, node: Node[Any, Any], *failing: type) -> None:
+    def __init__(self, node: Node[Any], *failing: type) -> None:
         super().__init__(node)
         self.failing = [*failing]
 
@@ -29,7 +29,7 @@ class Unreliable(NodeConnection):
         return await super().propose(command)
 
 
-async def revoke(node: Node[Any, Any]) -> None:
+async def revoke(node: Node[Any]) -> None:
     """End the only lease, as the leader does when its time is over."""
     (number,) = node.state.leases.by_number
     await node.propose(Revoke(number))
@@ -55,7 +55,7 @@ async def test_a_renewal_is_repeated() -> None:
         assert connection.failing == []
 
 
-async def hold_until_cancelled(cluster: Cluster, node: Node[Any, Any]) -> None:
+async def hold_until_cancelled(cluster: Cluster, node: Node[Any]) -> None:
     async with cluster.lock("lock"):
         await revoke(node)
         await asyncio.Event().wait()
@@ -67,7 +67,7 @@ async def test_the_block_is_cancelled_when_a_renewal_comes_too_late() -> None:
             await hold_until_cancelled(Cluster(node, ttl=1.0), node)
 
 
-async def hold(cluster: Cluster, node: Node[Any, Any], error: Exception | None) -> None:
+async def hold(cluster: Cluster, node: Node[Any], error: Exception | None) -> None:
     async with cluster.lock("lock"):
         await revoke(node)
         if error is not None:

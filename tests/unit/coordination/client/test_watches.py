@@ -58,7 +58,7 @@ async def test_two_tasks_of_one_watch_share_its_changes() -> None:
 class Breaking(NodeConnection):
     """Asks the latest question again after `reconnect`, as a client does at another member."""
 
-    def __init__(self, node: Node[Any, Any]) -> None:
+    def __init__(self, node: Node[Any]) -> None:
         super().__init__(node)
         self.asked: list[Any] = []
         self._answer: asyncio.Future[Any] | None = None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from wraft.coordination.state.commands import Command, Grant
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.store import Entry
+from wraft.core import Context
 
 
 class State(Coordination):
@@ -12,7 +13,7 @@ class State(Coordination):
 
     def do(self, *commands: Command) -> int:
         """Apply commands. Return the last result."""
-        return [self.apply(command) for command in commands][-1]
+        return [self.apply(command, Context()) for command in commands][-1]
 
     @property
     def items(self) -> dict[str, str | None]:
@@ -23,7 +24,7 @@ class State(Coordination):
         return [(entry.key, entry.value) for entry in self.store.history]
 
     def lease(self, ttl: float = 10.0) -> int:
-        return self.apply(Grant(ttl))
+        return self.apply(Grant(ttl), Context())
 
 
 def entry(key: str, value: str | None, revision: int) -> Entry:

@@ -26,6 +26,7 @@ from wraft.coordination.state.commands import (
     Take,
     Transaction,
 )
+from wraft.core import Context
 
 
 @pytest.mark.parametrize("start, amount", [(2**64 - 1, 1), (-(2**63), -1)])
@@ -96,7 +97,7 @@ def test_any_command_either_has_a_result_or_changes_nothing() -> None:
         for _ in range(60):
             before, command = state.snapshot(), random_command(rng, state.revision)
             try:
-                result = state.apply(command)
+                result = state.apply(command, Context())
             except ValueError:
                 assert state.snapshot() == before, (seed, command)
             else:

@@ -6,7 +6,7 @@ from tests.unit.core.rig import Rig
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
 from wraft.core.wire.messages import Answer
@@ -37,7 +37,7 @@ class Client:
         """Propose to set these keys to "v", by default "k", and return the batch."""
         rig = self.rig
         for key in keys or ("k",):
-            data = rig.machine.encode_command(Put(key, "v"))
+            data = rig.machine.encode_command(KeyValue.put(key, "v"))
             self.proposals.add(data, rig.now, 5.0, self.results.append, state_version)
         batch = self.proposals.take(rig.now, rig.machine.sessions.command_count)
         rig.driver.propose_for(self, batch)

@@ -5,6 +5,7 @@ from typing import Any, ClassVar
 from msgspec import Struct
 
 from tests.unit.core.rig import alone
+from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
@@ -27,7 +28,7 @@ class Texts(Struct):
     texts: list[str] = []
     state_version: ClassVar[int] = 2
 
-    def apply(self, command: Text) -> int:
+    def apply(self, command: Text, context: Context) -> int:
         if command.text == "bad":
             raise ValueError("a bad text")
         self.texts.append(command.text)

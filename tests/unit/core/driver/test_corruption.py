@@ -6,7 +6,7 @@ from typing import ClassVar
 import pytest
 from msgspec.structs import replace
 
-from wraft.core import CorruptState, RaftError, StateFailed
+from wraft.core import Context, CorruptState, RaftError, StateFailed
 from wraft.core.driver.corruption import CorruptionCheck, judge
 from wraft.core.wire.messages import DigestReply
 from wraft.testing import Profile
@@ -236,9 +236,9 @@ def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:
 
 def test_a_state_that_always_differs_is_repaired_ever_more_rarely() -> None:
     class Different(StainedLedger):
-        def apply(self, command: Append) -> int:
+        def apply(self, command: Append, context: Context) -> int:
             self.stain += id(self) % 1_000_003
-            return super().apply(command)
+            return super().apply(command, context)
 
     cluster = Cluster(Different)
     for _ in range(100):

@@ -13,7 +13,7 @@ from wraft.core.errors import (
     Superseded,
     TooLarge,
 )
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import (
     SESSION_OVERHEAD,
     Outcome,
@@ -197,7 +197,7 @@ def test_a_superseded_member_records_it_and_halts() -> None:
 
 def test_a_superseded_member_assumes_that_the_other_copy_has_proposed_its_queue() -> None:
     rig = Rig("abc")
-    copied, own = (rig.queue.add(Put("key", value), None) for value in "12")
+    copied, own = (rig.queue.add(KeyValue.put("key", value), None) for value in "12")
     copied.record = replace(copied.record, client="an earlier start")
     rig.driver.on_superseded()
     assert (copied.record.proposed_at, own.record.proposed_at) == (0, None)
@@ -228,7 +228,7 @@ def replies(rig: Rig) -> list[ForwardReply]:
 
 def test_the_leader_answers_each_command_of_a_peers_batch() -> None:
     rig = Rig("abc").lead()
-    commands = tuple(rig.machine.encode_command(Put(key, "v")) for key in ("k", "l"))
+    commands = tuple(rig.machine.encode_command(KeyValue.put(key, "v")) for key in ("k", "l"))
     data = encode_session_commands(SessionCommands("c", 70, 70, commands))
     rig.deliver("c", Forward((ForwardedProposal(70, data),)))
     rig.accept("b")

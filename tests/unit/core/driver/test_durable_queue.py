@@ -9,6 +9,7 @@ from msgspec import Meta, Struct
 from tests.unit.core.driver.queue_rig import QueueRig, Text, Texts
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry, lowered
+from wraft.core import Context
 from wraft.core.consensus.effects import Proposed
 from wraft.core.errors import (
     ClusterVersionTooLow,
@@ -19,7 +20,7 @@ from wraft.core.errors import (
     StorageFailed,
     TooLarge,
 )
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NOOP, Entry
 from wraft.core.wire.messages import (
@@ -303,8 +304,8 @@ class Short(Struct, frozen=True):
 class ShortTexts(Texts):
     """The next version cannot decode longer texts."""
 
-    def apply(self, command: Short) -> int:  # type: ignore[override]
-        return super().apply(Text(command.text))
+    def apply(self, command: Short, context: Context) -> int:  # type: ignore[override]
+        return super().apply(Text(command.text), context)
 
 
 def update(rig: QueueRig, state: Texts) -> list[Proposed]:
@@ -356,7 +357,7 @@ def test_queued_commands_wait_for_a_leader() -> None:
     rig = Rig("abc")
     results: list[object] = []
     for key in "kl":
-        rig.queue.add(Put(key, "v"), results.append)
+        rig.queue.add(KeyValue.put(key, "v"), results.append)
         rig.driver.propose_queued()
     rig.lead()
     rig.accept()
@@ -369,10 +370,10 @@ def test_queued_commands_wait_for_a_leader() -> None:
 
 def test_a_follower_repeats_a_batch_until_it_is_applied() -> None:
     rig = Rig("abc")
-    rig.queue.add(Put("k", "v"), None)
+    rig.queue.add(KeyValue.put("k", "v"), None)
     rig.follow()
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, NOOP, b""),)))
-    rig.queue.add(Put("l", "v"), None)
+    rig.queue.add(KeyValue.put("l", "v"), None)
     (batch,) = [message for message in rig.to("b") if isinstance(message, Forward)]
     rig.now = rig.queue.deadline
     rig.driver.tick()
@@ -386,7 +387,7 @@ def test_a_follower_repeats_a_batch_until_it_is_applied() -> None:
 
 def test_a_removed_member_has_no_deadline_for_what_waits() -> None:
     rig = Rig("abc")
-    rig.queue.add(Put("k", "v"), None)
+    rig.queue.add(KeyValue.put("k", "v"), None)
     rig.follow()
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, NOOP, b""),)))
     assert rig.queue.deadline < inf

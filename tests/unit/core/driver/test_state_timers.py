@@ -2,18 +2,19 @@
 
 from collections.abc import Hashable, Mapping
 from math import inf
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import pytest
 
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import lowered
+from wraft.core import Call, Context, command
 from wraft.core.config import Config
 from wraft.core.driver import state_timers
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.state_timers import StateTimers
 from wraft.core.errors import OutcomeUnknown
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Role
@@ -32,9 +33,9 @@ class Expiring(KeyValue):
     def timers(self) -> Mapping[Hashable, float]:
         return dict.fromkeys(self.items.items(), SECONDS)
 
-    def on_timer(self, key: Hashable) -> KeyValueCommand:
+    def on_timer(self, key: Hashable) -> Call[KeyValue, str | None]:
         assert isinstance(key, tuple)
-        return Delete(key[0])
+        return KeyValue.delete(key[0])
 
 
 def leading(state: KeyValue) -> Rig:
@@ -68,9 +69,9 @@ def test_a_timer_that_stays_starts_again() -> None:
         def timers(self) -> Mapping[Hashable, float]:
             return {"every 10 seconds": SECONDS}
 
-        def on_timer(self, _key: Hashable) -> KeyValueCommand:
+        def on_timer(self, _key: Hashable) -> Call[KeyValue, str | None]:
             count = self.items.get("count")
-            return CompareAndSet("count", count, (count or "") + "i")
+            return KeyValue.compare_and_set("count", count, (count or "") + "i")
 
     rig = leading(Periodic())
     for count in (None, "i", "ii"):
@@ -195,12 +196,17 @@ class Many(KeyValue, dict=True):
         self.changed: dict[Hashable, float | None] = {}
         self.read = 0
 
-    def apply(self, command: KeyValueCommand) -> str | None:
-        if command.key != "stays":
-            self.changed[command.key] = None if isinstance(command, Delete) else SECONDS
-            return super().apply(command)
-        self.items["stays"] += "i"
-        return None
+    @command
+    def put(self, context: Context, key: str, value: str) -> str | None:
+        self.changed[key] = SECONDS
+        return super().put(context, key, value)
+
+    @command
+    def delete(self, context: Context, key: str) -> str | None:
+        if key == "stays":
+            return super().put(context, key, self.items[key] + "i")
+        self.changed[key] = None
+        return super().delete(context, key)
 
     def timers(self) -> Mapping[Hashable, float]:
         self.read += len(self.items)
@@ -210,8 +216,8 @@ class Many(KeyValue, dict=True):
         changed, self.changed = self.changed, {}
         return changed
 
-    def on_timer(self, key: Hashable) -> KeyValueCommand:
-        return Delete(str(key))
+    def on_timer(self, key: Hashable) -> Call[KeyValue, str | None]:
+        return KeyValue.delete(str(key))
 
     def snapshot(self) -> bytes:
         return b""
@@ -243,14 +249,17 @@ def test_one_of_many_timers_starts_again_if_it_stays() -> None:
     [("k" * 300_000, 2, "the limit is 262144"), ("k", 3, "needs state_version 3")],
 )
 def test_an_error_of_the_state_is_logged(
-    key: str, version: int, message: str, caplog: pytest.LogCaptureFixture
+    key: str,
+    version: int,
+    message: str,
+    caplog: pytest.LogCaptureFixture,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    class New(Delete, frozen=True):
-        state_version: ClassVar[int] = version
-
     class Faulty(Expiring):
-        def on_timer(self, _key: Hashable) -> KeyValueCommand:
-            return New(key)
+        def on_timer(self, _key: Hashable) -> Call[KeyValue, str | None]:
+            return KeyValue.delete(key)
+
+    monkeypatch.setattr(type(KeyValue.delete(key)), "state_version", version)
 
     member = Member(Faulty({"k": "v"})).lead(1)
     member.wait(SECONDS + LATE)
@@ -259,12 +268,12 @@ def test_an_error_of_the_state_is_logged(
 
 
 def test_a_command_says_which_version_it_needs() -> None:
-    class New(Delete, frozen=True, tag="delete"):
-        state_version: ClassVar[int] = 2
-
     class Newer(Expiring):
-        def on_timer(self, _key: Hashable) -> KeyValueCommand:
-            return New("k")
+        @command(since=2)
+        def expire(self, context: Context) -> None: ...
+
+        def on_timer(self, _key: Hashable) -> Call[Any, None]:
+            return Newer.expire()
 
     member = Member(Newer({"k": "v"})).lead(1)
     member.wait(SECONDS + LATE)

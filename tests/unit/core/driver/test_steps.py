@@ -14,7 +14,7 @@ from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.driver import NeededPeers
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import Stopped, StorageFailed
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import COMMAND, Entry, Role
 from wraft.core.wire.messages import (
@@ -83,7 +83,7 @@ def test_clients_that_always_propose_again_do_not_keep_the_pump_running() -> Non
 
     def repeat(answer: object) -> None:
         answers.append(answer)
-        rig.driver.submit(rig.machine.encode_command(Put("k", "v")), 5.0, repeat)
+        rig.driver.submit(rig.machine.encode_command(KeyValue.put("k", "v")), 5.0, repeat)
 
     repeat(None)
     count = len(answers)
@@ -254,10 +254,10 @@ def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
 ) -> None:
     """Otherwise it would continue with the next entry, and differ from the others."""
 
-    def interrupt(_state: object, _command: object) -> None:
+    def interrupt(*_arguments: object, **_keywords: object) -> None:
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(KeyValue, "apply", wraps(KeyValue.apply)(interrupt))
+    monkeypatch.setattr(KeyValue.put, "function", wraps(vars(KeyValue)["put"].function)(interrupt))
     rig = Rig("abc").follow()
     with pytest.raises(KeyboardInterrupt):
         rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, command("c", 1, "k")),)))
@@ -267,7 +267,7 @@ def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
 def test_a_callback_can_halt_the_member() -> None:
     rig = Rig("abc").lead()
     rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))
-    data = rig.machine.encode_command(Put("k", "v"))
+    data = rig.machine.encode_command(KeyValue.put("k", "v"))
     rig.driver.submit(data, 9.0, lambda _: rig.driver.halt(Stopped("over")))
     rig.driver.tick()
     rig.to("c")

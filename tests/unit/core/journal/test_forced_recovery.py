@@ -24,7 +24,7 @@ from wraft.core.journal.forced_recovery import (
 )
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import NOOP, Entry, NodeId, Role, generation_of
 from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
 
@@ -52,7 +52,7 @@ async def storages_of_three() -> list[MemoryStorage]:
     """Return the storages of three voters that have stopped after a command."""
     storages = [MemoryStorage() for _ in range(3)]
     async with three(storages) as members:
-        await members[0].propose(Put("k", "v"))
+        await members[0].propose(KeyValue.put("k", "v"))
         await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
     return storages
 
@@ -92,7 +92,7 @@ async def test_the_survivor_keeps_its_data_and_new_members_join(
     assert (recovery.node_id, recovery.generation, recovery.gone) == (C, 1, (A, B))
     network = MemoryNetwork()
     async with member(C, storage=storage, network=network) as survivor:
-        assert await survivor.propose(Put("k", "w")) == "v"
+        assert await survivor.propose(KeyValue.put("k", "w")) == "v"
         assert (survivor.status().voters, generation_of(survivor.status().term)) == ((C,), 1)
         async with member(D, network=network) as d, member(E, network=network):
             await eventually(lambda: len(survivor.status().voters) == 3)
@@ -152,7 +152,7 @@ async def test_each_recovery_has_the_next_generation() -> None:
     ):
         await eventually(lambda: len(survivor.status().voters) == 3)
         await eventually(lambda: survivor.status().settled)
-        await survivor.propose(Put("k", "w"))
+        await survivor.propose(KeyValue.put("k", "w"))
     recovery = await recover(joined, D)
     assert (recovery.generation, recovery.gone) == (2, (A, E))
 
@@ -191,7 +191,7 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
             for name, storage in ((C, c), (D, MemoryStorage()), (E, MemoryStorage()))
         ]
         await eventually(lambda: len(survivor.status().voters) == 3)
-        await survivor.propose(Put("k", "new"))
+        await survivor.propose(KeyValue.put("k", "new"))
         for old, new in links:
             network.disconnect(old, new)
         olds = [
@@ -199,11 +199,11 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
             for name, storage in ((A, a), (B, b))
         ]
         # They still have a majority of the old cluster.
-        await olds[0].propose(Put("k", "old"))
+        await olds[0].propose(KeyValue.put("k", "old"))
         for old, new in links:
             network.connect(old, new)
         await eventually(lambda: all(one.status().stopped_by(Removed) for one in olds))
-        assert await d.propose(Put("k", "newer")) == "new"
+        assert await d.propose(KeyValue.put("k", "newer")) == "new"
         await eventually(lambda: items(survivor) == items(e) == {"k": "newer"})
 
 
@@ -231,7 +231,7 @@ async def test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated()
         member(A, storage=storage, network=network) as survivor,
         member(D, network=network) as new,
     ):
-        await new.propose(Put("new", "v"))
+        await new.propose(KeyValue.put("new", "v"))
         await eventually(lambda: items(survivor) == items(new))
         assert list(items(new)) == ["k", "later", "new"]
 
@@ -255,7 +255,7 @@ class Alarm(Struct):
 async def test_a_timer_that_cannot_be_applied_is_skipped() -> None:
     storage = MemoryStorage()
 
-    def start() -> Node[Ring | bool, int]:
+    def start() -> Node[Alarm]:
         transport = MemoryNetwork().transport()
         return Node(Alarm(), node_id=A, storage=storage, transport=transport, bootstrap=True)
 
@@ -289,7 +289,7 @@ async def test_only_an_entry_with_commands_is_skipped(index: int, why: str) -> N
 async def test_an_entry_in_a_snapshot_cannot_be_skipped() -> None:
     storage = stuck_journal(command("c", 1, "k"))
     async with member(A, storage=storage) as node:
-        await node.propose(Put("l", "v"))
+        await node.propose(KeyValue.put("l", "v"))
         node.admin.take_snapshot()
     with pytest.raises(OperationRefused, match="entry 2 is applied in the snapshot"):
         await skip(storage, 2)

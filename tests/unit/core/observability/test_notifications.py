@@ -1,16 +1,17 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
 from tests.unit.core.rig import Rig, alone
+from wraft.core import Call
 from wraft.core.errors import Stopped
 from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status
-from wraft.core.state_machine.keyvalue import KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.wire.messages import AppendReply
 from wraft.core.wire.records import Incarnation
 
 
-def notifications(rig: Rig) -> Notifications[KeyValueCommand, str | None]:
+def notifications(rig: Rig) -> Notifications[Call[KeyValue, str | None], str | None]:
     return Notifications(rig.machine)
 
 
@@ -25,7 +26,7 @@ def test_commands_are_reported_one_by_one_and_the_state_once() -> None:
     rig.submit("l", "2")
     for _ in range(2):
         observers.notify(rig.driver)
-    assert commands == [Put("k", "1"), Put("l", "2")]
+    assert commands == [KeyValue.put("k", "1"), KeyValue.put("l", "2")]
     assert states == [{"k": "1", "l": "2"}]
 
 

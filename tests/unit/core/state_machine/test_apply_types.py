@@ -11,7 +11,7 @@ from wraft.core.state_machine.introspection import supported_version, types_of_a
 
 
 class Right:
-    def apply(self, command: int, /) -> str:
+    def apply(self, command: int, context: Context) -> str:
         return str(command)
 
 
@@ -31,27 +31,27 @@ class NotCallable:
 
 
 class Async:
-    async def apply(self, command: int) -> int:
+    async def apply(self, command: int, context: Context) -> int:
         return command
 
 
 class Generator:
-    def apply(self, command: int) -> Iterator[int]:
+    def apply(self, command: int, context: Context) -> Iterator[int]:
         yield command
 
 
 class NoCommandType:
-    def apply(self, command) -> int:  # type: ignore[no-untyped-def]
+    def apply(self, command, context: Context) -> int:  # type: ignore[no-untyped-def]
         return 0
 
 
 class NoResultType:
-    def apply(self, command: int):  # type: ignore[no-untyped-def]
+    def apply(self, command: int, context: Context):  # type: ignore[no-untyped-def]
         return 0
 
 
-class NoCommand:
-    def apply(self) -> int:
+class NoContext:
+    def apply(self, command: int) -> int:
         return 0
 
 
@@ -61,7 +61,7 @@ class TwoCommands:
 
 
 class UnknownType:
-    def apply(self, command: "Nowhere") -> int:  # type: ignore[name-defined]  # noqa: F821  the point
+    def apply(self, command: "Nowhere", context: Context) -> int:  # type: ignore[name-defined]  # noqa: F821  the point
         return 0
 
 
@@ -77,14 +77,14 @@ def test_a_version_that_is_no_number_is_refused(version: object) -> None:
     "state,error",
     [
         (Right, "Right is a class: pass an instance of it"),
-        (NoApply(), "NoApply has no method apply"),
-        (NotCallable(), "NotCallable has no method apply"),
+        (NoApply(), "NoApply has no commands"),
+        (NotCallable(), "NotCallable has no commands"),
         (Async(), "must be a plain function, without async or yield"),
         (Generator(), "must be a plain function, without async or yield"),
-        (NoCommandType(), "must take one command and annotate it"),
-        (NoResultType(), "must take one command and annotate it"),
-        (NoCommand(), "must take one command and annotate it"),
-        (TwoCommands(), "must take one command and annotate it"),
+        (NoCommandType(), "must take a command and a context"),
+        (NoResultType(), "must take a command and a context"),
+        (NoContext(), "must take a command and a context"),
+        (TwoCommands(), "must take a command and a context"),
         (UnknownType(), "name 'Nowhere' is not defined.*top level of a module"),
     ],
     ids=lambda value: "" if isinstance(value, str) else type(value).__name__,

@@ -7,7 +7,7 @@ import msgspec
 import pytest
 from msgspec import UNSET, DecodeError, Meta, Struct, UnsetType, defstruct
 
-from wraft.core import Node, StateFailed, UnsupportedVersion, prepare_bootstrap
+from wraft.core import Context, Node, StateFailed, UnsupportedVersion, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.introspection import serializer_of
 from wraft.core.state_machine.state_machine import StateMachine
@@ -175,7 +175,7 @@ def test_a_command_with_a_renamed_field_is_refused_and_one_without_a_new_field_i
 class Notes(Struct):
     items: list[str] = []
 
-    def apply(self, command: Old) -> None:
+    def apply(self, command: Old, context: Context) -> None:
         self.items.append(command.title)
 
 
@@ -193,7 +193,7 @@ async def test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrat
         app_name: ClassVar[str] = "Notes"
         things: list[str] = []
 
-        def apply(self, command: Old) -> None:
+        def apply(self, command: Old, context: Context) -> None:
             self.things.append(command.title)
 
     class NewVersion(Renamed):

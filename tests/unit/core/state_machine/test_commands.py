@@ -69,7 +69,7 @@ def test_a_command_is_a_frozen_value_that_is_sent_by_names() -> None:
 
 
 def test_a_result_has_the_type_of_its_method() -> None:
-    assert_type(Table.sit(), Call[Player])
+    assert_type(Table.sit(), Call[Table, Player])
     assert assert_type(Replica(Table()).propose(Table.sit()), Player) == Player()
 
 
@@ -85,7 +85,7 @@ def test_wrong_arguments_fail_in_mypy_and_before_the_log() -> None:
 
 def test_proposing_a_command_without_calling_it_says_how() -> None:
     with pytest.raises(TypeError, match=r"call the command first: Notes\.add\("):
-        Replica(Notes()).propose(Notes.add)
+        Replica(Notes()).propose(Notes.add)  # type: ignore[arg-type]
 
 
 def test_a_method_needs_a_context() -> None:
@@ -137,7 +137,7 @@ def test_an_annotation_may_name_a_later_class_without_quotes() -> None:
     "call,error",
     [(NewerNotes.add("a", type="bold"), "unknown field `type_`"), (NewerNotes.clear(), "'clear'")],
 )
-def test_an_unknown_command_or_argument_is_an_error(call: Call[Any], error: str) -> None:
+def test_an_unknown_command_or_argument_is_an_error(call: Call[Any, Any], error: str) -> None:
     data = StateMachine(NewerNotes()).encode_command(call)
     with pytest.raises(UnsupportedVersion, match=error):
         StateMachine(Notes()).decode_command(data)

@@ -332,14 +332,3 @@ def test_a_member_stops_if_it_cannot_roll_back() -> None:
     large.state.broken = "restore"
     with pytest.raises(StateFailed, match="could not be rolled back"):
         large.propose(-1)
-
-
-class WithoutContext(Struct):
-    def apply(self, _command: int) -> None:
-        raise Refused("no")
-
-
-def test_a_state_without_a_context_is_told_that_it_cannot_refuse() -> None:
-    with pytest.raises(CommandFailed, match="add the parameter context: Context") as failure:
-        Replica(WithoutContext()).propose(1)
-    assert not isinstance(failure.value, Refused)

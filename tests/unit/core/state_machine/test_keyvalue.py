@@ -1,24 +1,29 @@
 import pytest
 
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
+from wraft.core import Call
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.testing import Replica
 
 
 @pytest.mark.parametrize(
     "before,command,result,after",
     [
-        ({}, Put("k", "1"), None, {"k": "1"}),
-        ({"k": "0"}, Put("k", "1"), "0", {"k": "1"}),
-        ({"k": "0", "l": "5"}, Delete("k"), "0", {"l": "5"}),
-        ({}, Delete("k"), None, {}),
-        ({}, CompareAndSet("k", None, "1"), None, {"k": "1"}),
-        ({"k": "0"}, CompareAndSet("k", None, "1"), "0", {"k": "0"}),
-        ({"k": "0"}, CompareAndSet("k", "0", "1"), "0", {"k": "1"}),
-        ({"k": "2"}, CompareAndSet("k", "0", "1"), "2", {"k": "2"}),
+        ({}, KeyValue.put("k", "1"), None, {"k": "1"}),
+        ({"k": "0"}, KeyValue.put("k", "1"), "0", {"k": "1"}),
+        ({"k": "0", "l": "5"}, KeyValue.delete("k"), "0", {"l": "5"}),
+        ({}, KeyValue.delete("k"), None, {}),
+        ({}, KeyValue.compare_and_set("k", None, "1"), None, {"k": "1"}),
+        ({"k": "0"}, KeyValue.compare_and_set("k", None, "1"), "0", {"k": "0"}),
+        ({"k": "0"}, KeyValue.compare_and_set("k", "0", "1"), "0", {"k": "1"}),
+        ({"k": "2"}, KeyValue.compare_and_set("k", "0", "1"), "2", {"k": "2"}),
     ],
 )
 def test_a_command_returns_the_previous_value(
-    before: dict[str, str], command: KeyValueCommand, result: str | None, after: dict[str, str]
+    before: dict[str, str],
+    command: Call[KeyValue, str | None],
+    result: str | None,
+    after: dict[str, str],
 ) -> None:
     state = KeyValue(dict(before))
-    assert state.apply(command) == result
+    assert Replica(state).propose(command) == result
     assert state.items == after

@@ -44,7 +44,7 @@ class Counter(Struct):
 
     total: int = 0
 
-    def apply(self, command: Add | Fail | Fill) -> int | str:
+    def apply(self, command: Add | Fail | Fill, context: Context) -> int | str:
         if isinstance(command, Add):
             self.total += command.number
             return self.total
@@ -58,7 +58,7 @@ class Anything(Struct):
 
     last: Any = None
 
-    def apply(self, command: Any) -> Any:
+    def apply(self, command: Any, context: Context) -> Any:
         self.last = command
         return command
 
@@ -130,7 +130,7 @@ def test_the_message_of_an_error_is_shortened() -> None:
 )
 def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, error: str) -> None:
     class Wrong(Struct):
-        def apply(self, command: int) -> Any:
+        def apply(self, command: int, context: Context) -> Any:
             return result
 
     machine: StateMachine[int, Any] = StateMachine(Wrong())
@@ -141,7 +141,7 @@ def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, 
 
 def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
     class Surrogate(Struct):
-        def apply(self, command: int) -> int:
+        def apply(self, command: int, context: Context) -> int:
             raise ValueError("half of \ud83d")
 
     machine: StateMachine[int, int] = StateMachine(Surrogate())
@@ -161,7 +161,7 @@ def test_a_result_that_is_too_large_is_lost_but_no_failure() -> None:
 @pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit, CancelledError])
 def test_errors_that_other_members_may_not_have_are_not_results(error: type[BaseException]) -> None:
     class Exhausted(Struct):
-        def apply(self, command: int) -> int:
+        def apply(self, command: int, context: Context) -> int:
             raise error("too much")
 
     machine: StateMachine[int, int] = StateMachine(Exhausted())
@@ -182,7 +182,7 @@ def test_the_commands_of_a_skipped_entry_fail_once_and_for_all() -> None:
 
 def test_observers_hear_only_of_complete_entries() -> None:
     class Exhausted(Struct):
-        def apply(self, command: int) -> int:
+        def apply(self, command: int, context: Context) -> int:
             if command == 2:
                 raise RecursionError
             return command
@@ -287,7 +287,7 @@ class Other(Struct):
 class Ambiguous(Struct):
     """Its commands cannot be distinguished, because they have no tags."""
 
-    def apply(self, command: One | Other) -> int:
+    def apply(self, command: One | Other, context: Context) -> int:
         return 0
 
 

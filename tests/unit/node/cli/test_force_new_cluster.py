@@ -12,7 +12,7 @@ from tests.waiting import eventually
 from wraft.cli import main
 from wraft.core import Config, NoLeader, Stopped
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import generation_of
 from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import ExitCode
@@ -27,7 +27,7 @@ async def run_three_members(directory: Path) -> int:
     """Leave the data directories of three voters that have applied one command, at this index."""
     network = MemoryNetwork()
 
-    def make(name: str) -> Member[Any, Any]:
+    def make(name: str) -> Member[Any]:
         return Member(
             KeyValue(),
             KEY,
@@ -40,7 +40,7 @@ async def run_three_members(directory: Path) -> int:
         a.node.admin.bootstrap()
         await until(lambda: a.node.status().fault_tolerance == 1, "three voters", 60)
         await eventually(lambda: a.node.status().settled)
-        await a.node.propose(Put("k", "v"))
+        await a.node.propose(KeyValue.put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
         c.node.halt(Stopped("without a snapshot, which would contain the command"))
         return c.node.status().applied_index
@@ -86,7 +86,7 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
     async def write() -> None:
         transport = MemoryNetwork().transport()
         async with Member(KeyValue(), KEY, transport=transport, data_directory=survivor) as member:
-            assert await member.node.propose(Put("k", "w")) == "v"
+            assert await member.node.propose(KeyValue.put("k", "w")) == "v"
             assert generation_of(member.node.status().term) == 1
 
     asyncio.run(write())
@@ -103,7 +103,7 @@ def test_a_survivor_takes_no_write_until_others_vote(
         assert main([*command, "--data", str(survivor), "--yes"]) == ExitCode.DONE
     network = MemoryNetwork()
 
-    def make(directory: Path) -> Member[Any, Any]:
+    def make(directory: Path) -> Member[Any]:
         transport = network.transport()
         return Member(KeyValue(), KEY, transport=transport, data_directory=directory, config=FAST)
 
@@ -111,9 +111,11 @@ def test_a_survivor_takes_no_write_until_others_vote(
         async with make(survivor) as member, make(survivor.with_name("second")):
             assert await member.node.read(lambda state: state.items) == items
             with pytest.raises(NoLeader):
-                await member.node.propose(Put("k", "refused"), timeout=0.1)
+                await member.node.propose(KeyValue.put("k", "refused"), timeout=0.1)
             async with make(survivor.with_name("third")):
-                assert await member.node.propose(Put("k", "w"), timeout=60) == items.get("k")
+                assert await member.node.propose(KeyValue.put("k", "w"), timeout=60) == items.get(
+                    "k"
+                )
 
     asyncio.run(write())
     assert "Writes wait until two more members vote" in capsys.readouterr().err

@@ -19,13 +19,13 @@ class Members:
     """A cluster. Each member can be stopped individually."""
 
     def __init__(self) -> None:
-        self.members: list[Member[Any, Any]] = []
+        self.members: list[Member[Any]] = []
         self.addresses: list[str] = []
         self.token = ""
         """It has all rights."""
         self._stacks: list[AsyncExitStack] = []
 
-    async def add(self, state: State[Any, Any]) -> None:
+    async def add(self, state: State) -> None:
         """Start a member. The first one starts the cluster."""
         transport = TcpTransport(KEY, listen="127.0.0.1:0", join=self.addresses)
         member = Member(state, KEY, transport=transport)
@@ -53,7 +53,7 @@ class Members:
 
 @asynccontextmanager
 async def cluster(
-    size: int = 1, state: Callable[[], State[Any, Any]] = Coordination
+    size: int = 1, state: Callable[[], State] = Coordination
 ) -> AsyncIterator[Members]:
     """Run a complete cluster."""
     members = Members()

@@ -51,9 +51,7 @@ class MemoryLink:
 class MemoryConnector:
     """Connects a client to one node after the other."""
 
-    def __init__(
-        self, nodes: Sequence[Node[Any, Any]], rng: Random, caller: Caller = OPERATOR
-    ) -> None:
+    def __init__(self, nodes: Sequence[Node[Any]], rng: Random, caller: Caller = OPERATOR) -> None:
         self._caller = caller
         self.connections = 0
         self._servers = []

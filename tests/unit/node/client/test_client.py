@@ -165,7 +165,7 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
     (port,) = free_ports(1)
     storage, node_id = MemoryStorage(), "a" * 16
 
-    def make_member() -> Member[Any, Any]:
+    def make_member() -> Member[Any]:
         address = f"127.0.0.1:{port}"
         return Member(Coordination(), KEY, listen=address, storage=storage, node_id=node_id)
 

@@ -32,7 +32,7 @@ def address() -> str:
 
 
 @asynccontextmanager
-async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any, Any]]:
+async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any]]:
     async with Member(
         Coordination(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
     ) as member:

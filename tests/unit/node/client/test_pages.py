@@ -12,6 +12,7 @@ from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Put
+from wraft.core import Context
 from wraft.node import Client
 from wraft.node.client.client import PendingQueries, connector
 from wraft.node.client.command_connection import CommandConnection
@@ -65,8 +66,8 @@ async def test_pages_are_of_one_revision(then: str, monkeypatch: pytest.MonkeyPa
         pages, on_page = [], PendingQueries.on_page
 
         def change(value: str) -> None:  # Immediately, which only a single member may do.
-            node.state.apply(Put("a", value * 20))
-            node.state.apply(Put("b", value * 20))
+            node.state.apply(Put("a", value * 20), Context())
+            node.state.apply(Put("b", value * 20), Context())
 
         def interfere(queries: PendingQueries, page: Page) -> None:
             on_page(queries, page)

@@ -33,7 +33,7 @@ from wraft.transport.tcp import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 
-Servers = testing.LocalCluster[Any, Any]
+Servers = testing.LocalCluster[Any]
 
 
 @pytest.fixture
@@ -215,7 +215,7 @@ async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
 
 
 def before_next_change(
-    member: Member[Any, Any], first: Callable[[], Awaitable[object]], patch: pytest.MonkeyPatch
+    member: Member[Any], first: Callable[[], Awaitable[object]], patch: pytest.MonkeyPatch
 ) -> None:
     """Let something happen between the member's checks and its next change of the metadata."""
     set_metadata = member.node.admin.set_metadata

@@ -43,7 +43,7 @@ class Machine:
     def __init__(self) -> None:
         self.days_ahead = 0
         self._transport = TcpTransport(KEY, listen="127.0.0.1:0")
-        self.member: Member[Any, Any] = Member(
+        self.member: Member[Any] = Member(
             Stamps(),
             KEY,
             transport=self._transport,

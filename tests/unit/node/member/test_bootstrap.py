@@ -10,7 +10,7 @@ from tests.unit.node.member.test_member import make_member
 from tests.waiting import eventually
 from wraft.core import NoLeader, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.keyvalue import KeyValue
 
 
 @pytest.fixture(autouse=True)
@@ -34,7 +34,7 @@ async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() ->
             network.disconnect(A, C)
 
         def write(*_: object) -> None:
-            writes.append(asyncio.create_task(a.node.propose(Put("colour", "red"))))
+            writes.append(asyncio.create_task(a.node.propose(KeyValue.put("colour", "red"))))
 
         writes: list[asyncio.Task[object]] = []
         a.node.observe_applied(cut_off)
@@ -63,8 +63,8 @@ async def test_the_founder_takes_no_write_after_a_restart_until_it_is_told_to_st
     async with make_member(node_id=A, storage=storage) as a:
         await eventually(lambda: a.node.status().role is Role.LEADER)
         with pytest.raises(NoLeader, match="until more members vote"):
-            await a.node.propose(Put("k", "refused"), timeout=0.1)
+            await a.node.propose(KeyValue.put("k", "refused"), timeout=0.1)
         await a.node.admin.change_members(target_size=1)
-        assert await a.node.propose(Put("k", "v")) is None
+        assert await a.node.propose(KeyValue.put("k", "v")) is None
         await a.node.admin.change_members(target_size=3)
-        assert await a.node.propose(Put("k", "w")) == "v"
+        assert await a.node.propose(KeyValue.put("k", "w")) == "v"

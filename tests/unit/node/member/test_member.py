@@ -5,15 +5,15 @@ import shutil
 import socket
 from contextlib import AsyncExitStack
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any, ClassVar, get_args
 
 import pytest
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, InvalidState, Node
+from wraft.core import Config, Context, InvalidConfig, InvalidState, Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.types import CLOSED, name_of
 from wraft.node.data_directory import default_name
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
@@ -26,7 +26,7 @@ LINK = f"http://localhost:8000/todo/#{KEY}/"
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
-def make_member(key: str = KEY, **options: Any) -> Member[Any, Any]:
+def make_member(key: str = KEY, **options: Any) -> Member[Any]:
     """Make a member that is alone in its network, unless `options` has a transport."""
     options.setdefault("transport", MemoryNetwork().transport())
     return Member(KeyValue(), key, config=FAST, **options)
@@ -42,11 +42,11 @@ async def test_three_members_form_a_cluster() -> None:
         one.node.admin.bootstrap()
         await until(lambda: one.node.status().fault_tolerance == 1, "three voters", 60)
         assert set(one.node.status().voters) == {one.node_id, two.node_id, three.node_id}
-        await three.node.propose(Put("colour", "red"))
+        await three.node.propose(KeyValue.put("colour", "red"))
         assert await two.node.read(lambda state: state.items) == {"colour": "red"}
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
-    assert two.command_type == KeyValueCommand
+    assert type(KeyValue.delete("colour")) in get_args(two.command_type)
     assert two.state_reference == "wraft.core.state_machine.keyvalue:KeyValue"
 
 
@@ -63,7 +63,7 @@ async def test_a_member_stops_and_says_why_after_a_page_has_made_a_new_link() ->
 async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) -> None:
     async with make_member(data_directory=tmp_path) as first:
         await first.init(alone=True)
-        await first.node.propose(Put("k", "v"))
+        await first.node.propose(KeyValue.put("k", "v"))
         with pytest.raises(DataDirectoryInUse):
             await make_member(data_directory=tmp_path).__aenter__()
     with pytest.raises(DataDirectoryRefused, match="another cluster"):
@@ -76,14 +76,14 @@ async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) ->
 class Sum(Struct):
     total: int = 0
 
-    def apply(self, number: int) -> None:
+    def apply(self, number: int, context: Context) -> None:
         self.total += number
 
 
 class Doubled(Sum):
     app_name: ClassVar[str] = "Sum"
 
-    def apply(self, number: int) -> None:
+    def apply(self, number: int, context: Context) -> None:
         self.total += 2 * number
 
 
@@ -104,7 +104,7 @@ async def test_a_program_whose_version_is_not_in_use_can_be_rolled_back() -> Non
         state_version: ClassVar[int] = 1
         amount: int = 0
 
-        def apply(self, number: int) -> None:
+        def apply(self, number: int, context: Context) -> None:
             self.amount += number
 
     network, storage = MemoryNetwork(), MemoryStorage()
@@ -136,7 +136,7 @@ async def test_an_empty_data_directory_gives_a_new_member_of_the_same_name(tmp_p
 
 
 class WithoutTypes:
-    def apply(self, command):  # type: ignore[no-untyped-def]
+    def apply(self, command, context):  # type: ignore[no-untyped-def]
         return command
 
 
@@ -173,7 +173,7 @@ async def test_only_a_member_that_stores_takes_the_vote_of_a_window(*, stores: b
     """Otherwise a bot that ends would take the cluster with it."""
     network = MemoryNetwork()
     config = replace(FAST, voter_priority=1, replacement_timeout=0.01)
-    window: Node[Any, Any] = Node(
+    window: Node[Any] = Node(
         KeyValue(),
         node_id="a" * 16,
         storage=MemoryStorage(),
@@ -183,7 +183,7 @@ async def test_only_a_member_that_stores_takes_the_vote_of_a_window(*, stores: b
     )
     storage = MemoryStorage() if stores else None
     async with window, make_member(transport=network.transport(), storage=storage) as bot:
-        await bot.node.propose(Put("bid", "6"))
+        await bot.node.propose(KeyValue.put("bid", "6"))
         if stores:
             await until(lambda: set(window.status().voters) == {bot.node_id}, "its vote", 60)
         else:

@@ -7,12 +7,12 @@ import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 import msgspec
 import pytest
 
-from wraft.core import Config, RaftError, State
+from wraft.core import Config, Context, RaftError, State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
@@ -36,12 +36,12 @@ FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 @asynccontextmanager
 async def make_member(
-    state: State[Any, Any],
+    state: State,
     network: MemoryNetwork | None = None,
     *,
     bootstrap: bool = True,
     storage: MemoryStorage | None = None,
-) -> AsyncIterator[Member[Any, Any]]:
+) -> AsyncIterator[Member[Any]]:
     transport = (network or MemoryNetwork()).transport()
     async with Member(state, KEY, transport=transport, storage=storage, config=FAST) as member:
         if bootstrap:
@@ -50,18 +50,18 @@ async def make_member(
 
 
 @pytest.fixture
-async def member() -> AsyncIterator[Member[Any, Any]]:
+async def member() -> AsyncIterator[Member[Any]]:
     """The only member of a key/value store."""
     async with make_member(KeyValue()) as member:
         yield member
 
 
-async def result(member: Member[Any, Any], request: Request[Any]) -> Any:
+async def result(member: Member[Any], request: Request[Any]) -> Any:
     response = await request.run(member, OPERATOR)
     return json.loads(response) if isinstance(response, bytes) else response
 
 
-async def failure(member: Member[Any, Any], request: Request[Any]) -> RequestFailed:
+async def failure(member: Member[Any], request: Request[Any]) -> RequestFailed:
     with pytest.raises((RaftError, NodeError)) as caught:
         await request.run(member, OPERATOR)
     error = caught.value
@@ -75,7 +75,7 @@ def propose(command: Any, seconds: float = 10) -> Propose:
 PUT = {"type": "put", "key": "k", "value": "v"}
 
 
-async def test_a_json_command_returns_the_result_of_apply(member: Member[Any, Any]) -> None:
+async def test_a_json_command_returns_the_result_of_apply(member: Member[Any]) -> None:
     assert await result(member, propose(PUT)) is None
     assert await result(member, propose(PUT)) == "v"
     assert await result(member, GetState(10)) == {"items": {"k": "v"}}
@@ -101,7 +101,7 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
 class Ledger(msgspec.Struct):
     total: int = 0
 
-    def apply(self, add: int) -> int:
+    def apply(self, add: int, context: Context) -> int:
         if add < 0:
             raise ValueError("must not be negative")
         self.total += add
@@ -123,7 +123,9 @@ class NotJson:
     def __init__(self) -> None:
         self.applied = 0
 
-    def apply(self, command: int) -> dict[tuple[int, int], int]:
+    rollback: ClassVar[bool] = False
+
+    def apply(self, command: int, context: Context) -> dict[tuple[int, int], int]:
         self.applied += command
         return {(command, command): command}
 

@@ -22,7 +22,7 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
     (working_directory / "ledger_of_this_test.py").write_text(
         "class Outer:\n"
         "    class Ledger:\n"
-        "        def apply(self, command: int) -> int:\n"
+        "        def apply(self, command, context):\n"
         "            return command\n"
     )
     assert type(load_state("ledger_of_this_test:Outer.Ledger")).__name__ == "Ledger"
@@ -42,8 +42,11 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         ("wraft.core:Missing", "module wraft.core has no Missing"),
         (f"{KEY_VALUE}.items.more", "has no KeyValue.items.more"),
         ("wraft.core:__doc__", "is not a class or function"),
-        ("wraft.core.state_machine.keyvalue:Put", "cannot be called without arguments: TypeError"),
-        ("wraft.core:Config", "it has no method apply"),
+        (
+            "wraft.core.state_machine.commands:CommandMethod",
+            "cannot be called without arguments: TypeError",
+        ),
+        ("wraft.core:Config", "it has no @command"),
         ("needs_another:State", "needs missing_package, which is not installed"),
         ("broken:State", "failed to load: ZeroDivisionError"),
     ],

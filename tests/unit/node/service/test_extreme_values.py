@@ -114,7 +114,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
 
 class Member(NamedTuple):
-    node: Node[Any, Any]
+    node: Node[Any]
     transport: MemoryTransport
     server: ClientServer
 

@@ -58,7 +58,7 @@ class Shop(msgspec.Struct):
 
 @asynccontextmanager
 async def program(
-    node: Node[Any, Any], rights: Rights = WORKER, token: str = "ann"
+    node: Node[Any], rights: Rights = WORKER, token: str = "ann"
 ) -> AsyncIterator[Cluster]:
     """An unchanged client."""
     client = Client(data_directory="", timeout=60)
@@ -72,7 +72,7 @@ class Attacker:
 
     def __init__(
         self,
-        node: Node[Any, Any],
+        node: Node[Any],
         rights: Rights = WORKER,
         *,
         token: str = "eve",
@@ -272,12 +272,12 @@ async def test_a_token_cannot_use_the_lease_of_another(owner: str) -> None:
 
 async def test_a_lease_keeps_its_token_in_a_snapshot_and_counts_toward_the_quota() -> None:
     state, restored = Coordination(), Coordination()
-    lease = state.apply(c.AsCaller("ann", c.Grant(600)))
+    lease = state.apply(c.AsCaller("ann", c.Grant(600)), Context())
     restored.restore(state.snapshot())
     assert restored.grows_with(c.AsCaller("ann", c.Put("a", "1", lease=lease)))
     with pytest.raises(PermissionDenied):
-        restored.apply(c.AsCaller("eve", c.Revoke(lease)))
-    assert restored.apply(c.AsCaller("ann", c.Revoke(lease))) == 1
+        restored.apply(c.AsCaller("eve", c.Revoke(lease)), Context())
+    assert restored.apply(c.AsCaller("ann", c.Revoke(lease)), Context()) == 1
 
 
 # --- sessions and batches -------------------------------------------------------------------------

@@ -10,8 +10,7 @@ Bars mark the call and the return. An operation without a second bar did not ret
 import re
 from textwrap import dedent
 
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, Put
-from wraft.testing.linearizability import Get, Operation
+from wraft.testing.linearizability import CompareAndSet, Delete, Get, Operation, Put
 from wraft.testing.linearizability.models import KeyValueInput
 
 KeyValueOperation = Operation[KeyValueInput, str | None]

@@ -1,13 +1,19 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
+from tests.chaos.history import as_command
+from wraft.core import Context
+from wraft.core.state_machine.introspection import apply_function
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.testing.linearizability import (
+    CompareAndSet,
     CounterModel,
+    Delete,
     Get,
     KeyValueModel,
     Model,
     Operation,
+    Put,
     Result,
     StateModel,
     check,
@@ -21,17 +27,20 @@ commands = st.one_of(
 
 
 @given(st.lists(commands))
-def test_the_models_of_keyvalue_behave_like_it(sequence: list[KeyValueCommand]) -> None:
+def test_the_models_of_keyvalue_behave_like_it(
+    sequence: list[Put | Delete | CompareAndSet],
+) -> None:
     real, model = KeyValue(), KeyValueModel()
-    own: StateModel[KeyValueCommand, str | None] = StateModel(KeyValue)
+    own: StateModel[object, str | None] = StateModel(KeyValue)
     state, encoded = model.initial, own.initial
     for command in sequence:
-        expected = real.apply(command)
+        call = as_command(command)
+        expected = apply_function(real)(call, Context())
         state, output = model.apply(state, command)
         assert output == expected
         assert model.apply(state, Get("x")) == (state, real.items.get("x"))
-        assert own.step(encoded, command, "another output") is None
-        after = own.step(encoded, command, expected)
+        assert own.step(encoded, call, "another output") is None
+        after = own.step(encoded, call, expected)
         assert after is not None
         encoded = after
 

@@ -10,13 +10,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from tests.unit.testing.linearizability.diagrams import KeyValueOperation
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, Put
+from wraft.core import Context
 from wraft.testing.linearizability import (
     UNKNOWN,
+    CompareAndSet,
     CounterModel,
+    Delete,
     Get,
     KeyValueModel,
     Operation,
+    Put,
     Result,
     StateModel,
     check,
@@ -151,7 +154,7 @@ class Add(Struct):
 class Sum(Struct):
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, context: Context) -> int:
         self.total += command.number
         return self.total
 

@@ -100,7 +100,7 @@ class _Link:
 class Visit:
     """A member while it runs."""
 
-    def __init__(self, node: Node[str, list[str]], transport: NativeKeeperTransport) -> None:
+    def __init__(self, node: Node[Items], transport: NativeKeeperTransport) -> None:
         self.node = node
         self.transport = transport
 

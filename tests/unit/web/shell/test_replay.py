@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
+from wraft.core import Context
 
 
 @pytest.fixture
@@ -14,7 +15,7 @@ def edit(monkeypatch: pytest.MonkeyPatch) -> Any:
     class Edited(Counter):
         app_name = "Counter"
 
-        def apply(self, command: Add) -> int:  # type: ignore[override]  # it needs no context
+        def apply(self, command: Add, context: Context) -> int:
             self.total += 2 * command.amount
             return self.total
 
@@ -59,7 +60,7 @@ async def test_it_asks_before_it_saves_a_file_that_may_be_wrong(
     class Stuck(Counter):
         app_name = "Counter"
 
-        def apply(self, command: Add) -> int:  # type: ignore[override]  # it needs no context
+        def apply(self, command: Add, context: Context) -> int:
             raise MemoryError
 
     files: list[str] = []

@@ -17,7 +17,7 @@ from wraft.core.errors import CommandFailed, RaftError, Stopped, TooLarge
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.observability.events import Event, RoleChanged
-from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
@@ -39,7 +39,7 @@ class Add(msgspec.Struct, tag=True):
 class Counter(msgspec.Struct):
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, context: Context) -> int:
         if command.amount == 13:
             raise ValueError("13 is not counted")
         self.total += command.amount
@@ -48,7 +48,7 @@ class Counter(msgspec.Struct):
 
 def make_node(
     queue: dict[int, bytes] | None = None, *, bootstrap: bool = True, state: Any = None
-) -> Node[Add, int]:
+) -> Node[Counter]:
     return Node(
         state or Counter(),
         node_id="aaaaaaaaaaaaaaaa",
@@ -60,7 +60,7 @@ def make_node(
     )
 
 
-def make_member(page: FakePage, node: Node[Any, Any], **options: bool) -> WindowMember:
+def make_member(page: FakePage, node: Node[Any], **options: bool) -> WindowMember:
     store = ClusterStore(FakeArea(), fake_browser(FakeIndexedDb()), "counter", KEY)
     return WindowMember(page, node, store, "/", INTERNALS, identity=Identity(store), **options)
 
@@ -111,7 +111,7 @@ async def test_a_command_that_is_too_large_ends_the_handler_with_plain_words(
     async with Node(KeyValue(), node_id="a", storage=storage, transport=transport) as node:
         member = make_member(html, node, keeps_refused=True)
         with pytest.raises(TooLarge):
-            member.propose(Put("key", "x" * 300_000))
+            member.propose(KeyValue.put("key", "x" * 300_000))
     assert html.lines == [
         "This change was not saved: it is too large. Shorten it, or split it into several parts."
     ]
@@ -202,7 +202,7 @@ class Dice(msgspec.Struct):
 
 async def test_a_guess_has_the_sender_and_the_time(html: FakePage) -> None:
     storage, transport = MemoryStorage(), MemoryNetwork().transport()
-    node: Node[Any, Any] = Node(Dice(), node_id="a" * 16, storage=storage, transport=transport)
+    node: Node[Any] = Node(Dice(), node_id="a" * 16, storage=storage, transport=transport)
     async with node:
         room = make_member(html, node)
         for how in ("first", "last"):
@@ -243,7 +243,7 @@ async def test_callbacks_get_results_and_errors_that_are_not_reported(
     outcomes: list[object] = []
     member.submit(Add(3), outcomes.append)
     member.submit(Add(13), outcomes.append)
-    member.submit_read(lambda state: outcomes.append(state.total))
+    member.submit_read(lambda state: outcomes.append(getattr(state, "total", state)))
     await member.propose(Add(0))
     total, error, read = outcomes
     assert (total, read) == (3, 3)

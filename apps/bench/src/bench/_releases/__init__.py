@@ -5,5 +5,5 @@
 # isort: skip_file
 # mypy: ignore-errors
 RELEASES = [  # hash, State, checksum
-    ('f874cf6bc7bfaab1', 'bench.state:BenchState', '8c8add1d2e804007'),  # r1
+    ('eaf45e6e343200da', 'bench.state:BenchState', 'cda5fe7a43592156'),  # r1
 ]

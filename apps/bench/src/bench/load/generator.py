@@ -22,8 +22,9 @@ from bench.load.recorder import Phase, Recorder
 from bench.measurement.histogram import Histogram
 from bench.measurement.history import History, Operation, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
-from bench.state import KEYS, Put, value_length
+from bench.state import KEYS, BenchState, value_length
 from wraft.core import (
+    Call,
     CommandFailed,
     NoLeader,
     Overloaded,
@@ -136,7 +137,7 @@ class Load:
         self._idle = self._slots[::-1]
         self._paused: list[_Slot] = []  # after a failure
         self._batch_size = plan.batch
-        self._batch: dict[_Slot, Put] = {}  # started, but not yet submitted
+        self._batch: dict[_Slot, Call[BenchState, int]] = {}  # started, but not yet submitted
         self._starting = False
         self._turn_requested = False
         self._slice_ends = 0.0
@@ -296,7 +297,7 @@ class Load:
                 self._target.submit_read(slot.answered, timeout=self._timeout)
             else:
                 slot.value = value = f"{number:012x}{self._tail}"
-                put = Put(number % KEYS, value)
+                put = BenchState.put(number % KEYS, value)
                 if self._batch_size == 1:
                     self._target.submit(put, slot.answered, timeout=self._timeout)
                 else:

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from secrets import randbits, token_hex
-from typing import Any
 
 import msgspec
 
@@ -352,7 +351,7 @@ class Admin:
     async def fetch_state(
         self,
         peer: NodeId,
-        into: State[Any, Any],
+        into: State,
         *,
         newer_than: Index = 0,
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation

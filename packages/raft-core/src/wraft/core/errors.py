@@ -79,8 +79,7 @@ class Refused(CommandFailed):
     """Raised by a command to say no: ``raise Refused("This slot is taken.")``.
 
     The proposer receives a ``Refused`` with the same message. This is a normal outcome and is not
-    logged. Any changes that the command made to the state or its timers are rolled back. Only a
-    command that takes a ``Context`` can refuse.
+    logged. Any changes that the command made to the state or its timers are rolled back.
     """
 
 

@@ -252,18 +252,17 @@ class QueueStorage(Protocol):
 
 
 class ApplyState(Protocol[Command_contra, Result_co]):
-    """A ``State`` with one method for all commands, and no ``Context``. It is the fastest kind."""
+    """The low-level hook beneath ``@command``: one method for all of your own command types."""
 
-    def apply(self, command: Command_contra, /) -> Result_co:
+    def apply(self, command: Command_contra, context: Context, /) -> Result_co:
         """Change the state and return a result.
 
         This must be deterministic: the same commands in the same order must produce the same state
         and results on every member, and after every restart. Do not use clocks, random numbers or
-        I/O; a ``Context`` provides the time and random numbers.
+        I/O; ``context`` provides the time and random numbers.
 
-        If it raises an exception, the caller of ``Node.propose`` gets ``CommandFailed``. The
-        changes of a command that takes a ``Context`` are rolled back. Otherwise the state stays as
-        ``apply`` left it, so validate before you modify anything.
+        If it raises an exception, its changes are rolled back, and the caller of ``Node.propose``
+        gets ``Refused`` or ``CommandFailed``.
 
         ``MemoryError`` and ``RecursionError`` are not treated as results, because they depend on
         the machine and the Python version. The member stops applying entries (``StateFailed``) and
@@ -276,12 +275,11 @@ class ApplyState(Protocol[Command_contra, Result_co]):
         ...
 
 
-class ContextState(Protocol[Command_contra, Result_co]):
-    """A ``State`` with one method for all commands, which takes a ``Context``."""
+class HasApplyState(Protocol[Command_contra, Result_co]):
+    """Annotates ``self`` in the overloads that take their types from the State's ``apply``."""
 
-    def apply(self, command: Command_contra, context: Context, /) -> Result_co:
-        """See ``ApplyState.apply``. It may raise ``Refused``."""
-        ...
+    @property
+    def state(self) -> ApplyState[Command_contra, Result_co]: ...
 
 
 @runtime_checkable
@@ -426,15 +424,11 @@ class _Dataclass(Protocol):
     __dataclass_fields__: ClassVar[dict[str, Any]]
 
 
-State: TypeAlias = (
-    ApplyState[Command, Result]
-    | ContextState[Command, Result]
-    | Struct
-    | _Dataclass
-    | SnapshotState
-)
+State: TypeAlias = ApplyState[Any, Any] | Struct | _Dataclass | SnapshotState
 """The replicated state machine: an object with ``@command`` methods, or with ``apply``.
 
 Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must also
 be a ``SnapshotState``. To change its code while a cluster runs, make it a ``VersionedState``.
 """
+
+S_co = TypeVar("S_co", bound=State, covariant=True)

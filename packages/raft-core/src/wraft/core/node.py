@@ -11,7 +11,7 @@ from random import Random
 from secrets import randbits, token_hex
 from threading import get_ident
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, Self, TypeVar, overload
 
 import anyio
 
@@ -34,13 +34,14 @@ from wraft.core.driver.remote_clients import RemoteClient
 from wraft.core.errors import InvalidConfig, RaftError, Stopped, TooLarge
 from wraft.core.interfaces import (
     BoundedStorage,
-    Command,
+    Command_contra,
     FencingTransport,
+    HasApplyState,
     QueueStorage,
-    Result,
+    Result_co,
+    S_co,
     SelectiveTransport,
     SizedState,
-    State,
     Storage,
     Transport,
 )
@@ -58,6 +59,7 @@ from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 if TYPE_CHECKING:
     from wraft.core.determinism import StateChecks
 
+C = TypeVar("C")
 T = TypeVar("T")
 
 _log = logging.getLogger("wraft.core")
@@ -67,7 +69,7 @@ _MESSAGE_OVERHEAD: Final = 16 * 1024
 """The bytes that a message may need in addition to its commands, entries or results."""
 
 
-class Node(Generic[Command, Result]):
+class Node(Generic[S_co]):
     """A member of a cluster: ``async with Node(...) as node: await node.propose(command)``.
 
     A node belongs to the thread of one asyncio event loop; other threads use ``blocking``. It runs
@@ -97,12 +99,12 @@ class Node(Generic[Command, Result]):
     :param checks: detects nondeterminism in ``state``; slow, so use it only in tests
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
-    :raises InvalidState: ``state`` is unusable, for example because ``apply`` lacks annotations
+    :raises InvalidState: ``state`` is unusable, for example because a command lacks annotations
     """
 
     def __init__(
         self,
-        state: State[Command, Result],
+        state: S_co,
         *,
         node_id: NodeId,
         storage: Storage,
@@ -140,6 +142,7 @@ class Node(Generic[Command, Result]):
         self.admin = Admin(self.config, self._started, self._running_loop, self.read)
         """Administrative operations, such as membership changes and leadership transfer."""
         _check_max_payload(self.config, transport.max_payload)
+        self._state = state
         self._machine = StateMachine(state) if checks is None else checks.machine(state)
         if applying is not None:
             self._machine.applying = applying
@@ -243,15 +246,12 @@ class Node(Generic[Command, Result]):
     # --- commands ------------------------------------------------------------------------------
 
     @overload
-    async def propose(self, command: Call[T], *, timeout: float | None = None) -> T: ...  # noqa: ASYNC109 - see below
+    async def propose(self, command: Call[S_co, T], *, timeout: float | None = None) -> T: ...
     @overload
-    async def propose(self, command: Command, *, timeout: float | None = None) -> Result: ...  # noqa: ASYNC109 - see below
     async def propose(
-        self,
-        command: Any,
-        *,
-        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> Any:
+        self: HasApplyState[C, T], command: C, *, timeout: float | None = None
+    ) -> T: ...
+    async def propose(self, command: Any, *, timeout: float | None = None) -> Any:
         """Replicate ``command``, apply it exactly once on every member, and return its result.
 
         Any member can propose. If there is no leader or the leader changes, the node retries until
@@ -262,11 +262,11 @@ class Node(Generic[Command, Result]):
         :raises OutcomeUnknown: the call timed out, this member stopped, or no member can apply the
             log; the command may have been applied, or may be applied later
         :raises Refused: the State refused the command and is unchanged
-        :raises CommandFailed: ``apply`` raised an exception, on every member
+        :raises CommandFailed: the command raised an exception, on every member
         :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
         :raises Overloaded: too many requests are pending; nothing was proposed
         :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
-        :raises TypeError: ``apply`` does not accept this command; nothing was proposed
+        :raises TypeError: the State does not accept this command; nothing was proposed
         :raises StateFailed: this member's replay differed; nothing was proposed
         :raises Stopped: this member is not running; nothing was proposed
         """
@@ -288,12 +288,24 @@ class Node(Generic[Command, Result]):
             raise driver.add_advice(answer)
         return self._machine.decode_result(answer, command)
 
+    @overload
     def submit(
         self,
-        command: Command,
-        done: Callable[[Result | RaftError], None],
+        command: Call[S_co, T],
+        done: Callable[[T | RaftError], None],
         *,
         timeout: float | None = None,
+    ) -> None: ...
+    @overload
+    def submit(
+        self: HasApplyState[C, T],
+        command: C,
+        done: Callable[[T | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    def submit(
+        self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
     ) -> None:
         """Like ``propose``, with a callback instead of a task.
 
@@ -304,7 +316,7 @@ class Node(Generic[Command, Result]):
         """
 
         def answer(outcome: Outcome | RaftError) -> None:
-            result: Result | RaftError
+            result: object
             if isinstance(outcome, RaftError):
                 result = self._started().add_advice(outcome)
             else:
@@ -319,7 +331,7 @@ class Node(Generic[Command, Result]):
     def _submit(
         self,
         driver: Driver,
-        command: Command,
+        command: object,
         timeout: float | None,
         done: Callable[[Outcome | RaftError], None],
     ) -> RequestId:
@@ -330,25 +342,21 @@ class Node(Generic[Command, Result]):
     @overload
     async def propose_many(
         self,
-        commands: Iterable[Call[T]],
+        commands: Iterable[Call[S_co, T]],
         *,
-        timeout: float | None = None,  # noqa: ASYNC109 - see below
+        timeout: float | None = None,
         client: str | None = None,
     ) -> list[T | RaftError]: ...
     @overload
     async def propose_many(
-        self,
-        commands: Iterable[Command],
+        self: HasApplyState[C, T],
+        commands: Iterable[C],
         *,
-        timeout: float | None = None,  # noqa: ASYNC109 - see below
+        timeout: float | None = None,
         client: str | None = None,
-    ) -> list[Result | RaftError]: ...
+    ) -> list[T | RaftError]: ...
     async def propose_many(
-        self,
-        commands: Iterable[Any],
-        *,
-        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-        client: str | None = None,
+        self, commands: Iterable[Any], *, timeout: float | None = None, client: str | None = None
     ) -> list[Any]:
         """Replicate ``commands`` in one log entry, and return a result or an error for each.
 
@@ -386,21 +394,33 @@ class Node(Generic[Command, Result]):
             raise answer
         return answer
 
+    @overload
     def submit_many(
         self,
-        commands: Iterable[Command],
-        done: Callable[[list[Result | RaftError] | RaftError], None],
+        commands: Iterable[Call[S_co, T]],
+        done: Callable[[list[T | RaftError] | RaftError], None],
         *,
         timeout: float | None = None,
+    ) -> None: ...
+    @overload
+    def submit_many(
+        self: HasApplyState[C, T],
+        commands: Iterable[C],
+        done: Callable[[list[T | RaftError] | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    def submit_many(
+        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
     ) -> None:
         """Like ``propose_many``, with a callback as in ``submit``."""
         self._submit_many(commands, timeout, done)
 
     def _submit_many(
         self,
-        given: Iterable[Command],
+        given: Iterable[object],
         timeout: float | None,
-        done: Callable[[list[Result | RaftError] | RaftError], None],
+        done: Callable[[list[Any] | RaftError], None],
         sender: str = "",
     ) -> range:
         driver, machine, commands = self._started(), self._machine, tuple(given)
@@ -409,7 +429,7 @@ class Node(Generic[Command, Result]):
             if isinstance(outcomes, RaftError):
                 _call_logged("submit_many", done, driver.add_advice(outcomes))
                 return
-            results: list[Result | RaftError] = []
+            results: list[Any] = []
             for command, outcome in zip(commands, outcomes, strict=True):
                 try:
                     results.append(machine.decode_result(outcome, command))
@@ -425,10 +445,28 @@ class Node(Generic[Command, Result]):
             sender,
         )
 
+    @overload
     def enqueue(
         self,
-        command: Command,
-        done: Callable[[Result | RaftError], None] | None = None,
+        command: Call[S_co, T],
+        done: Callable[[T | RaftError], None] | None = None,
+        *,
+        sender: str = "",
+        is_owner: bool = False,
+    ) -> QueuedCommand: ...
+    @overload
+    def enqueue(
+        self: HasApplyState[C, T],
+        command: C,
+        done: Callable[[T | RaftError], None] | None = None,
+        *,
+        sender: str = "",
+        is_owner: bool = False,
+    ) -> QueuedCommand: ...
+    def enqueue(
+        self,
+        command: Any,
+        done: Callable[[Any], None] | None = None,
         *,
         sender: str = "",
         is_owner: bool = False,
@@ -477,12 +515,7 @@ class Node(Generic[Command, Result]):
 
     # --- reads ---------------------------------------------------------------------------------
 
-    async def read(
-        self,
-        query: Callable[[Any], T],
-        *,
-        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> T:
+    async def read(self, query: Callable[[S_co], T], *, timeout: float | None = None) -> T:
         """Perform a linearizable read: return ``query(state)`` for an up-to-date state.
 
         The state reflects every command that was acknowledged before this call, and everything that
@@ -490,7 +523,7 @@ class Node(Generic[Command, Result]):
         leader confirms its leadership with a round of heartbeats, which concurrent reads share.
 
         :param query: called once; it must be fast and must not modify the state. Its result is not
-            copied, and its exceptions propagate. Annotate its parameter for type checking
+            copied, and its exceptions propagate
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader confirmed the read in time
         :raises Overloaded: too many reads are pending
@@ -509,7 +542,7 @@ class Node(Generic[Command, Result]):
                 errors.append(self._started().add_advice(error))
             else:
                 try:
-                    results.append(query(self._machine.state))
+                    results.append(query(self._state))
                 except Exception as failure:  # noqa: BLE001 - the user's code
                     errors.append(failure)
             answered.set_result(None)
@@ -524,7 +557,9 @@ class Node(Generic[Command, Result]):
             raise errors[0]
         return results[0]
 
-    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
+    def submit_read(
+        self, done: Callable[[S_co | RaftError], None], *, timeout: float | None = None
+    ) -> None:
         """Like ``read``, with a callback instead of a task.
 
         ``done`` is called once, possibly before this returns, with either a ``RaftError`` or the
@@ -534,8 +569,7 @@ class Node(Generic[Command, Result]):
         """
 
         def answer(error: RaftError | None) -> None:
-            state = self._machine.state
-            result = state if error is None else self._started().add_advice(error)
+            result = self._state if error is None else self._started().add_advice(error)
             _call_logged("submit_read", done, result)
 
         self._read(timeout, answer)
@@ -547,9 +581,9 @@ class Node(Generic[Command, Result]):
     # --- state and status ----------------------------------------------------------------------
 
     @property
-    def state(self) -> Any:
+    def state(self) -> S_co:
         """This member's local replica. Access is free, but it may be stale: see ``read``."""
-        return self._machine.state
+        return self._state
 
     @property
     def contents(self) -> Contents:
@@ -584,7 +618,7 @@ class Node(Generic[Command, Result]):
         """Return this member's view of the cluster. :raises Stopped: it was never started."""
         return status_of_member(self._started())
 
-    def observe_applied(self, callback: Callable[[Command, Result], None]) -> Callable[[], None]:
+    def observe_applied(self, callback: Callable[[Any, Any], None]) -> Callable[[], None]:
         """Call ``callback(command, result)`` after each command that this member applies.
 
         After a restart, it is called again for the commands since the last snapshot, except those
@@ -658,7 +692,7 @@ class Node(Generic[Command, Result]):
 
     # --- other threads and processes -----------------------------------------------------------
 
-    def blocking(self) -> "BlockingNode[Command, Result]":
+    def blocking(self) -> "BlockingNode[S_co]":
         """Return a blocking API for other threads: ``node.blocking().propose(command)``.
 
         :raises Stopped: this node was never started
@@ -803,7 +837,12 @@ class Node(Generic[Command, Result]):
         return loop
 
 
-class BlockingNode(Generic[Command, Result]):
+class _WrapsApplyState(Protocol[Command_contra, Result_co]):
+    @property
+    def _node(self) -> HasApplyState[Command_contra, Result_co]: ...
+
+
+class BlockingNode(Generic[S_co]):
     """A thread-safe, blocking interface to a ``Node``, returned by ``Node.blocking``.
 
     Each call runs in the node's thread, and continues there if the calling thread is interrupted.
@@ -815,39 +854,42 @@ class BlockingNode(Generic[Command, Result]):
     :raises OutcomeUnknown: the event loop ended during the call
     """
 
-    def __init__(self, node: Node[Command, Result], thread: NodeThread) -> None:
+    def __init__(self, node: Node[S_co], thread: NodeThread) -> None:
         self._node = node
         self._thread = thread
 
     @overload
-    def propose(self, command: Call[T], *, timeout: float | None = None) -> T: ...
+    def propose(self, command: Call[S_co, T], *, timeout: float | None = None) -> T: ...
     @overload
-    def propose(self, command: Command, *, timeout: float | None = None) -> Result: ...
+    def propose(self: _WrapsApplyState[C, T], command: C, *, timeout: float | None = None) -> T: ...
     def propose(self, command: Any, *, timeout: float | None = None) -> Any:
-        """Replicate ``command`` and return the result of ``apply``. See ``Node.propose``."""
+        """Replicate ``command`` and return its result. See ``Node.propose``."""
         return self._thread.run(lambda: self._node.propose(command, timeout=timeout))
 
     @overload
     def propose_many(
-        self, commands: Iterable[Call[T]], *, timeout: float | None = None
+        self, commands: Iterable[Call[S_co, T]], *, timeout: float | None = None
     ) -> list[T | RaftError]: ...
     @overload
     def propose_many(
-        self, commands: Iterable[Command], *, timeout: float | None = None
-    ) -> list[Result | RaftError]: ...
+        self: _WrapsApplyState[C, T],
+        commands: Iterable[C],
+        *,
+        timeout: float | None = None,
+    ) -> list[T | RaftError]: ...
     def propose_many(self, commands: Iterable[Any], *, timeout: float | None = None) -> list[Any]:
         """Replicate ``commands`` in order. See ``Node.propose_many``."""
         listed = tuple(commands)  # A generator must not run in the node's thread.
         return self._thread.run(lambda: self._node.propose_many(listed, timeout=timeout))
 
-    def read(self, query: Callable[[Any], T], *, timeout: float | None = None) -> T:
+    def read(self, query: Callable[[S_co], T], *, timeout: float | None = None) -> T:
         """Return ``query(state)`` for an up-to-date state. See ``Node.read``.
 
         ``query`` runs in the node's thread, so it must not return a mutable part of the state.
         """
         return self._thread.run(lambda: self._node.read(query, timeout=timeout))
 
-    def state(self) -> Any:
+    def state(self) -> S_co:
         """Return a deep copy of this member's replica, which may be stale.
 
         This needs no leader, but blocks the node for about a microsecond per value. With a large

@@ -83,8 +83,7 @@ EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 class Entry(Struct, frozen=True, array_like=True, gc=False):
     """A log entry. Its kind determines what ``data`` contains; a NOOP has none.
 
-    ``time`` is when the leader appended a COMMAND (``driver.log_clock``). It is 0 if the State
-    takes no context.
+    ``time`` is when the leader appended a COMMAND (``driver.log_clock``).
     """
 
     index: Index

@@ -12,7 +12,7 @@ from wraft.core.interfaces import State
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import CONFIGURATION, Entry, Index, Term
 
-S = TypeVar("S", bound=State[Any, Any])
+S = TypeVar("S", bound=State)
 
 
 class Viewer(Generic[S]):

@@ -35,7 +35,7 @@ class Metrics:
     """
 
     def __init__(self) -> None:
-        self._node: Node[Any, Any] | None = None
+        self._node: Node[Any] | None = None
         self._roles = Counter(
             "raft_roles", "How often this member took each role.", ["node", "role"], registry=None
         )
@@ -59,7 +59,7 @@ class Metrics:
             storage, self._write_seconds.labels(node_id), self._written.labels(node_id)
         )
 
-    def observe(self, node: Node[Any, Any]) -> None:
+    def observe(self, node: Node[Any]) -> None:
         """Count the events of a node that is about to start, and report its status."""
         self._node = node
         dropped = self._dropped.labels(node.node_id)
@@ -81,7 +81,7 @@ class Metrics:
                 yield from _metrics_of_status(self._node.status())
 
     @asynccontextmanager
-    async def serve(self, node: Node[Any, Any], host: str, port: int) -> AsyncIterator[int]:
+    async def serve(self, node: Node[Any], host: str, port: int) -> AsyncIterator[int]:
         """Serve `/metrics`, `/healthz` and `/readyz` during the block, and yield the port.
 
         :param port: 0 chooses a free port
@@ -185,7 +185,7 @@ class _MeasuredStorage:
 
 async def _serve(
     metrics: Metrics,
-    node: Node[Any, Any],
+    node: Node[Any],
     reader: asyncio.StreamReader,
     writer: asyncio.StreamWriter,
 ) -> None:
@@ -198,7 +198,7 @@ async def _serve(
     writer.close()
 
 
-async def _response(metrics: Metrics, node: Node[Any, Any], request_line: bytes) -> bytes:
+async def _response(metrics: Metrics, node: Node[Any], request_line: bytes) -> bytes:
     method, _, rest = request_line.partition(b" ")
     path = rest.partition(b" ")[0].partition(b"?")[0] if method in (b"GET", b"HEAD") else b""
     status, kind = "200 OK", "text/plain; charset=utf-8"
@@ -220,7 +220,7 @@ async def _response(metrics: Metrics, node: Node[Any, Any], request_line: bytes)
     return head.encode() + (b"" if method == b"HEAD" else body)
 
 
-async def _why_not_ready(node: Node[Any, Any]) -> str | None:
+async def _why_not_ready(node: Node[Any]) -> str | None:
     """Return why clients should use another member, or None. Like etcd, this tries a read."""
     status = node.status()
     if status.error is not None:

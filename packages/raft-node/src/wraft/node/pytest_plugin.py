@@ -39,8 +39,8 @@ async def raft_cluster(
     async with AsyncExitStack() as stack:
 
         async def make(
-            size: int = 3, state: Callable[[], State[Any, Any]] = KeyValue, **options: Any
-        ) -> LocalCluster[Any, Any]:
+            size: int = 3, state: Callable[[], State] = KeyValue, **options: Any
+        ) -> LocalCluster[Any]:
             directory = tmp_path_factory.mktemp("cluster")
             cluster = LocalCluster(state, directory=directory, size=size, **options)
             return await stack.enter_async_context(cluster)

@@ -13,19 +13,19 @@ import asyncio
 import inspect
 import os
 import time
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Callable, Iterable
 from contextlib import AsyncExitStack
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, Generic, Literal, Self, TypeAlias
+from typing import Any, Final, Generic, Literal, Protocol, Self, overload
 
 import msgspec
 
-from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status, Transport
+from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, Status, Transport
 from wraft.core.checks import check_number, check_type
 from wraft.core.determinism import StateChecks
 from wraft.core.errors import NondeterminismError
-from wraft.core.interfaces import Command, Result
+from wraft.core.interfaces import S_co
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network, keeper_part, parts_of
@@ -45,7 +45,7 @@ class WaitTimedOut(AssertionError):
     """A condition did not become true in time. The message describes the state of each member."""
 
 
-class LocalCluster(Generic[Command, Result]):
+class LocalCluster(Generic[S_co]):
     """A cluster of real members in the current process, numbered from 0.
 
     Entering the `async with` block waits until all members (or all keepers) are voters and a leader
@@ -71,7 +71,7 @@ class LocalCluster(Generic[Command, Result]):
 
     def __init__(
         self,
-        state: Callable[[], State[Command, Result]],
+        state: Callable[[], S_co],
         *,
         directory: str | os.PathLike[str],
         size: int = 3,
@@ -117,7 +117,7 @@ class LocalCluster(Generic[Command, Result]):
         self._nondeterminism: NondeterminismError | None = None
         self._advanced = 0.0
         self._ids: list[NodeId] = []
-        self._members: dict[int, RunningMember[Command, Result]] = {}
+        self._members: dict[int, RunningMember[S_co]] = {}
 
     async def __aenter__(self) -> Self:
         """Start all members, and wait until the cluster is complete.
@@ -199,7 +199,7 @@ class LocalCluster(Generic[Command, Result]):
         """Return how many members were ever added."""
         return len(self._ids)
 
-    def __getitem__(self, number: int) -> Node[Command, Result]:
+    def __getitem__(self, number: int) -> Node[S_co]:
         """Return a member's node, or raise `LookupError` if it is not running."""
         return self._member(number).node
 
@@ -209,7 +209,7 @@ class LocalCluster(Generic[Command, Result]):
         return sorted(self._members)
 
     @property
-    def leader(self) -> Node[Command, Result]:
+    def leader(self) -> Node[S_co]:
         """The leader's node.
 
         :raises NoLeader: there is currently no leader. Use `wait_for_leader`
@@ -349,7 +349,7 @@ class LocalCluster(Generic[Command, Result]):
                 )
             await asyncio.sleep(_POLL_INTERVAL)
 
-    async def wait_for_leader(self) -> Node[Command, Result]:
+    async def wait_for_leader(self) -> Node[S_co]:
         """Wait until a majority of the voters follows a leader, and return the leader's node."""
         await self.wait_for(self._has_followed_leader, "a leader")
         return self.leader
@@ -391,7 +391,7 @@ class LocalCluster(Generic[Command, Result]):
     def _statuses(self) -> dict[int, Status]:
         return {number: self[number].status() for number in self.running}
 
-    def _member(self, number: int) -> RunningMember[Command, Result]:
+    def _member(self, number: int) -> RunningMember[S_co]:
         self._id(number)
         member = self._members.get(number)
         if member is None:
@@ -439,21 +439,28 @@ def _holds(condition: Callable[[], object]) -> bool:
     return bool(result)
 
 
-MakeCluster: TypeAlias = Callable[..., Awaitable[LocalCluster[Any, Any]]]
-"""The type of the fixture `raft_cluster`."""
+class MakeCluster(Protocol):
+    """The type of the fixture `raft_cluster`."""
+
+    @overload
+    async def __call__(
+        self, size: int = 3, *, state: Callable[[], S_co], **options: Any
+    ) -> LocalCluster[S_co]: ...
+    @overload
+    async def __call__(self, size: int = 3, **options: Any) -> LocalCluster[Any]: ...
 
 
-class RunningMember(Generic[Command, Result]):
+class RunningMember(Generic[S_co]):
     """A member whose block is entered and left by one task, as anyio's cancel scopes require."""
 
-    def __init__(self, member: Member[Command, Result]) -> None:
+    def __init__(self, member: Member[S_co]) -> None:
         self._member = member
         self._stop_requested = asyncio.Event()
         self._started: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._task = asyncio.create_task(self._run())
 
     @property
-    def node(self) -> Node[Command, Result]:
+    def node(self) -> Node[S_co]:
         return self._member.node
 
     async def start(self) -> None:

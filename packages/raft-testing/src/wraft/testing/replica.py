@@ -5,6 +5,7 @@ from typing import Any, Generic, TypeVar, overload
 from wraft.core.determinism import StateChecks
 from wraft.core.driver.proposals import require_proposable
 from wraft.core.errors import CommandFailed, NondeterminismError
+from wraft.core.interfaces import HasApplyState
 from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.sessions import (
     NO_COMMANDS,
@@ -15,11 +16,12 @@ from wraft.core.state_machine.sessions import (
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.state_machine.timeline import TIMER_INTERVAL
 
-S = TypeVar("S")
+S_co = TypeVar("S_co", covariant=True)
+C = TypeVar("C")
 R = TypeVar("R")
 
 
-class Replica(Generic[S]):
+class Replica(Generic[S_co]):
     """Applies commands as a member would, with encoding, a context, timers and refusals.
 
     For example::
@@ -39,7 +41,7 @@ class Replica(Generic[S]):
 
     def __init__(
         self,
-        state: S,
+        state: S_co,
         *,
         now: float = 1_800_000_000.0,
         seed: int = 0,
@@ -70,9 +72,13 @@ class Replica(Generic[S]):
         return self.machine.timeline.now
 
     @overload
-    def propose(self, command: Call[R], *, sender: str = "me", is_owner: bool = False) -> R: ...
+    def propose(
+        self, command: Call[S_co, R], *, sender: str = "me", is_owner: bool = False
+    ) -> R: ...
     @overload
-    def propose(self, command: object, *, sender: str = "me", is_owner: bool = False) -> Any: ...
+    def propose(
+        self: HasApplyState[C, R], command: C, *, sender: str = "me", is_owner: bool = False
+    ) -> R: ...
     def propose(self, command: object, *, sender: str = "me", is_owner: bool = False) -> Any:
         """Apply a command, and return its result.
 

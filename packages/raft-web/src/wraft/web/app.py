@@ -18,16 +18,19 @@ methods run on the page's main thread and must not block.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, overload
 
 if TYPE_CHECKING:
-    from wraft.core import Config, RaftError, Status
+    from wraft.core import Call, Config, RaftError, Status
+    from wraft.core.interfaces import HasApplyState
     from wraft.core.observability.events import Event
     from wraft.web.elements import JsElement
     from wraft.web.internals import Internals
 
 T_co = TypeVar("T_co", covariant=True)
+C = TypeVar("C")
 L = TypeVar("L")
+R = TypeVar("R")
 
 
 class CannotJoin(Exception):
@@ -95,6 +98,10 @@ class Room(Protocol[T_co]):
         members, so they see no `people` and receive no messages.
         """
 
+    @overload
+    def propose(self, command: Call[T_co, R]) -> Awaitable[R]: ...
+    @overload
+    def propose(self: HasApplyState[C, R], command: C) -> Awaitable[R]: ...
     def propose(self, command: Any) -> Awaitable[Any]:
         """Replicate `command`. Await the result to get its return value once it is applied here.
 

@@ -29,7 +29,7 @@ class Internals:
 
     def __init__(
         self,
-        node: Node[Any, Any],
+        node: Node[Any],
         *,
         transport: BrowserTransport,
         keepers: KeeperTransport | None,

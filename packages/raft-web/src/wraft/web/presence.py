@@ -266,7 +266,7 @@ class PeopleBar:
     """The people around one member: in the status bar, and the dialog for one's own name."""
 
     def __init__(
-        self, document: Document, node: Node[Any, Any], store: ClusterStore, identity: Identity
+        self, document: Document, node: Node[Any], store: ClusterStore, identity: Identity
     ) -> None:
         self.identity = identity
         self.app_asks_who = False

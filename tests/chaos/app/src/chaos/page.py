@@ -26,8 +26,9 @@ from pyodide.ffi import create_once_callable, create_proxy, to_js
 
 from chaos.answers import QUEUED, Answer, answer_of
 from chaos.link_faults import LinkFaults
+from wraft.core import Call
 from wraft.core.errors import RaftError
-from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.web.app import FullRoom
 from wraft.web.elements import JsElement
@@ -64,11 +65,11 @@ class Functions:
         self._tasks: set[asyncio.Task[None]] = set()
 
     def put(self, key: str, value: str, seconds: float) -> Any:
-        return self._propose(Put(key, value), seconds)
+        return self._propose(KeyValue.put(key, value), seconds)
 
     def cas(self, key: str, expected: str | None, value: str, seconds: float) -> Any:
         found = expected if isinstance(expected, str) else None  # null is not None in Pyodide
-        return self._propose(CompareAndSet(key, found, value), seconds)
+        return self._propose(KeyValue.compare_and_set(key, found, value), seconds)
 
     def get(self, key: str, seconds: float) -> Any:
         return self._read(lambda state: state.items.get(key), seconds)
@@ -78,7 +79,7 @@ class Functions:
 
     def enqueue(self, key: str, value: str, seconds: float) -> Any:
         def start(done: Callable[[Any], None]) -> None:
-            future = self._member.propose(Put(key, value))
+            future = self._member.propose(KeyValue.put(key, value))
             future.add_done_callback(lambda ended: done(ended.exception() or ended.result()))
 
         return promise(start, seconds)
@@ -117,7 +118,7 @@ class Functions:
 
         return promise(start)
 
-    def _propose(self, command: Put | CompareAndSet, seconds: float) -> Any:
+    def _propose(self, command: Call[KeyValue, str | None], seconds: float) -> Any:
         return promise(lambda done: self._member.submit(command, done, timeout=seconds))
 
 

@@ -97,7 +97,7 @@ class BlockingCluster:
     0, a lock or an item is taken only if it is available immediately.
     """
 
-    def __init__(self, node: Node[Any, Any] | MemberConnection, *, ttl: float = 10.0) -> None:
+    def __init__(self, node: Node[Any] | MemberConnection, *, ttl: float = 10.0) -> None:
         self._connection = connect(node)
         self._cluster = Cluster(self._connection, ttl=ttl)
 

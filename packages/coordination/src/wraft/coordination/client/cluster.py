@@ -45,7 +45,7 @@ class Cluster:
         longer than three writes take, or waiting for a lock can fail with `NoLeader`
     """
 
-    def __init__(self, node: Node[Any, Any] | MemberConnection, *, ttl: float = 10.0) -> None:
+    def __init__(self, node: Node[Any] | MemberConnection, *, ttl: float = 10.0) -> None:
         self._connection = connect(node)
         self._ttl = ttl
         self._shared = SharedLease(self._connection, ttl)

@@ -57,7 +57,7 @@ class MemberConnection(Protocol):
         ...
 
 
-def connect(node: Node[Any, Any] | MemberConnection) -> MemberConnection:
+def connect(node: Node[Any] | MemberConnection) -> MemberConnection:
     """Wrap a node in a `NodeConnection`. An existing connection is returned unchanged."""
     return node if isinstance(node, MemberConnection) else NodeConnection(node)
 
@@ -68,7 +68,7 @@ class NodeConnection:
     :raises TypeError: the member's State is not `Coordination`
     """
 
-    def __init__(self, node: Node[Any, Any]) -> None:
+    def __init__(self, node: Node[Any]) -> None:
         self._node = node
         state = node.state
         if not isinstance(state, Coordination):
@@ -128,7 +128,7 @@ _BY_STATE: Final[dict[int, _Waiting]] = {}
 """The waiting calls of each state, by its `id`. All clients of a member share one entry."""
 
 
-async def _wait_for_answer(node: Node[Any, Any], state: Coordination, query: Query[T | None]) -> T:
+async def _wait_for_answer(node: Node[Any], state: Coordination, query: Query[T | None]) -> T:
     while (answer := query.answer(state)) is None:
         if error := _error_of(node.status()):
             raise error
@@ -150,7 +150,7 @@ class _Waiting:
     for a lock or an item are checked after every change, at about a microsecond each.
     """
 
-    def __init__(self, node: Node[Any, Any], state: Coordination) -> None:
+    def __init__(self, node: Node[Any], state: Coordination) -> None:
         self._state = state
         self._watches: dict[str, dict[_Call, ChangesOrProgress]] = {}
         """Indexed by prefix."""

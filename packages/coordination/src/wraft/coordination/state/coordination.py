@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 from itertools import islice
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 import msgspec
 from msgspec import Struct
@@ -40,6 +40,7 @@ from wraft.coordination.state.locks import Claim, Locks
 from wraft.coordination.state.queues import Item, Queues, Taker
 from wraft.coordination.state.sizes import RESERVE
 from wraft.coordination.state.store import Store
+from wraft.core import Context
 from wraft.core.state_machine.stored import StateDecoder
 
 _WHOLE_NUMBER: Final = re.compile(r"\s*[+-]?[0-9]{1,100}\s*", re.ASCII)
@@ -53,6 +54,7 @@ class Coordination(Struct):
     subject to the quota.
     """
 
+    rollback: ClassVar[bool] = False
     revision: int = 0
     """Counts the changes. It jumps ahead after a forced recovery or a restore."""
     store: Store = msgspec.field(default_factory=Store)
@@ -62,7 +64,7 @@ class Coordination(Struct):
     forced_revision: int = 0
     """The revision after the latest jump. Changes before it may be lost."""
 
-    def apply(self, command: Command) -> int:
+    def apply(self, command: Command, _context: Context) -> int:
         """Apply a command. Each command's class documents its result.
 
         :raises ValueError: a number in the command, or the sum of an `Add`, is invalid. Nothing was
@@ -205,7 +207,7 @@ class Coordination(Struct):
         for number in leases_of(command.command):
             if number in leases and leases[number].caller != command.caller:
                 raise PermissionDenied(f"the lease {number} does not belong to this token")
-        result = self.apply(command.command)
+        result = _HANDLERS[type(command.command)](self, command.command)
         if isinstance(command.command, Grant):
             leases[result].caller = command.caller
         return result

@@ -60,7 +60,7 @@ class StateChecks:
         self._reported: set[str] = set()
         self._machines: list[_CheckedMachine] = []
 
-    def machine(self, state: State[Any, Any]) -> StateMachine[Any, Any]:
+    def machine(self, state: State) -> StateMachine[Any, Any]:
         """Return a checked state machine. ``Node`` calls this with its new state."""
         machine = _CheckedMachine(state, self._report, self._has_time, self._spend)
         machine.on_failed = self._on_failed
@@ -90,7 +90,7 @@ class StateChecks:
 class _CheckedMachine(StateMachine[Any, Any]):
     def __init__(
         self,
-        state: State[Any, Any],
+        state: State,
         report: Callable[[str], None],
         has_time: Callable[[], bool],
         spend: Callable[[float], None],

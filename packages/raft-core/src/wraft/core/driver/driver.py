@@ -126,7 +126,7 @@ class Driver:
     :param storage: the member's storage, after ``load``
     :param send: ``Transport.send``
     :param clock: a monotonic clock, in seconds
-    :param wall_clock: returns seconds since 1970; used only for a State that takes a context
+    :param wall_clock: returns seconds since 1970
     :param pumped: called after each run of the pump, when ``deadline``, ``error`` and anything in
         ``raft`` may have changed
     """
@@ -340,7 +340,7 @@ class Driver:
         :raises StateFailed: this member's replay differed
         """
         self._require_serving()
-        if self._machine.takes_context and _names_sender(batch):
+        if _names_sender(batch):
             raise MalformedMessage("a client that is not a member cannot name a sender")
         if len(self._inbox) >= MAX_PENDING or len(batch.data) > MAX_PROPOSAL_BYTES:
             client.on_answers([Answer(batch.request, OVERLOADED)])
@@ -713,8 +713,7 @@ class Driver:
             if self._unreported_write:
                 inputs.insert(0, Persisted(self._unreported_write))
                 self._unreported_write = 0
-            time = self._log_clock.stamp(now) if self._machine.takes_context else 0
-            out = self.raft.step(now, inputs, time)
+            out = self.raft.step(now, inputs, self._log_clock.stamp(now))
             self.deadline = out.deadline
             if self.raft.is_routine and self.is_routine:
                 self._carry_out(out)
@@ -802,9 +801,8 @@ class Driver:
             self._applier.apply(entries, out.resolved)
         if machine.error is not None:
             self._on_state_failed(machine.error)
-        if machine.takes_context or self.raft.leadership is not None:
-            self._update_timers()
-            corruption.on_change(self._now)
+        self._update_timers()
+        corruption.on_change(self._now)
         is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
             self._take_snapshot()
@@ -830,8 +828,7 @@ class Driver:
 
     def _update_timers(self) -> None:
         self._state_timers.on_applied(self._now)
-        if self._machine.takes_context:
-            self._log_clock.on_applied(self._now)
+        self._log_clock.on_applied(self._now)
 
     def _on_state_failed(self, error: str) -> None:
         """Freeze the state until the next start. This member still stores entries and votes."""

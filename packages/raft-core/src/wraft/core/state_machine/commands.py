@@ -32,6 +32,8 @@ from wraft.core.wire.decoding import MsgpackDecoder
 
 P = ParamSpec("P")
 R = TypeVar("R")
+S = TypeVar("S")
+S_contra = TypeVar("S_contra", contravariant=True)
 R_co = TypeVar("R_co", covariant=True)
 
 _FORWARD_REFERENCES: dict[str, Any] = (
@@ -42,8 +44,8 @@ _FORWARD_REFERENCES: dict[str, Any] = (
 """``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
 
 
-class Call(msgspec.Struct, Generic[R_co], frozen=True):
-    """A command as a value, such as ``Table.play(7)``. Its fields are the arguments."""
+class Call(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
+    """A command as a value: ``Table.play(7)`` is a ``Call[Table, bool]`` with a field ``card``."""
 
     __command__: ClassVar[Any]
     """The ``CommandMethod`` that created it."""
@@ -119,13 +121,13 @@ class CommandMethod(Generic[P, R]):
         self._owner = owner
 
     @overload
-    def __get__(self, state: None, owner: type, /) -> Callable[P, Call[R]]: ...
+    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
     @overload
     def __get__(self, state: object, owner: type | None = None, /) -> BoundCommand[P, R]: ...
     def __get__(self, state: object, owner: type | None = None, /) -> Any:
         return self if state is None else partial(self._call_method, state)
 
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[Any, R]:
         """Return the command as a value. :raises TypeError: the arguments do not match."""
         arguments = dict(zip(self._positional, args, strict=False), **kwargs)
         if len(arguments) != len(args) + len(kwargs):
@@ -158,7 +160,7 @@ class CommandMethod(Generic[P, R]):
             raise NotOptimistic
         return self.function(state, *args, **kwargs)
 
-    def apply(self, state: object, call: Call[R], context: Context) -> R:
+    def apply(self, state: object, call: Call[Any, R], context: Context) -> R:
         """Call the method with the arguments in ``call``."""
         if self.timer_only and context.sender:
             raise Refused(f"Only a timer can run {self.name}.")
@@ -167,7 +169,7 @@ class CommandMethod(Generic[P, R]):
         return self.function(state, context, **msgspec.structs.asdict(call))
 
     @cached_property
-    def call_type(self) -> type[Call[R]]:
+    def call_type(self) -> type[Call[Any, R]]:
         """The Struct type of its calls. :raises InvalidState: msgspec cannot decode a parameter."""
         fields: list[Any] = []
         for name, parameter in self._signature.parameters.items():
@@ -215,7 +217,7 @@ class CommandMethod(Generic[P, R]):
         since = self._since
         return since if isinstance(since, int) else max(since.values(), default=0)
 
-    def _version_of(self, call: Call[R]) -> int:
+    def _version_of(self, call: Call[Any, R]) -> int:
         assert not isinstance(self._since, int)  # noqa: S101 - see call_type
         sent = msgspec.to_builtins(call)
         used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)

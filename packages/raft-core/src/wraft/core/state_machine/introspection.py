@@ -14,18 +14,18 @@ from msgspec.msgpack import encode
 
 from wraft.core.context import Context
 from wraft.core.errors import InvalidState
-from wraft.core.interfaces import SnapshotState, State
-from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.interfaces import ApplyState, SnapshotState, State
+from wraft.core.state_machine.commands import commands_of
 from wraft.core.state_machine.digest import types_in
 from wraft.core.state_machine.releases import stored_version
 from wraft.core.state_machine.stored import HasFields, StateDecoder
 from wraft.core.wire.decoding import may_be_deep, require_shallow
 
 
-def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
+def types_of_apply(state: State) -> tuple[Any, Any]:
     """Return the types of commands and of results.
 
-    For a State with ``@command`` the second is ``Any``: see ``result_decoder``.
+    For a State with ``@command`` the second is ``Any``, because each has its own result type.
 
     :raises InvalidState: ``apply`` is missing, is not a plain function, or is not annotated
     """
@@ -45,7 +45,7 @@ def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
                 )
         return Union[tuple(method.call_type for method in methods.values())], Any  # noqa: UP007 - of a tuple
     if not callable(apply):
-        raise InvalidState(f"{name} has no method apply(self, command), and none with @command")
+        raise InvalidState(f"{name} has no commands: decorate its methods with @command")
     if inspect.iscoroutinefunction(apply) or inspect.isgeneratorfunction(apply):
         raise InvalidState(f"{name}.apply must be a plain function, without async or yield")
     try:
@@ -56,12 +56,12 @@ def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
             "define its types at the top level of a module"
         ) from error
     parameters = list(inspect.signature(apply).parameters)
-    is_valid = len(parameters) == 1 or [hints.get(p) for p in parameters[1:]] == [Context]
-    if not is_valid or parameters[0] not in hints or "return" not in hints:
+    has_context = [hints.get(parameter) for parameter in parameters[1:]] == [Context]
+    if not has_context or parameters[0] not in hints or "return" not in hints:
         raise InvalidState(
-            f"{name}.apply must take one command and annotate it and the result: "
-            "def apply(self, command: MyCommand) -> MyResult. "
-            "A second parameter must be context: Context"
+            f"{name}.apply must take a command and a context, with annotations: "
+            "def apply(self, command: MyCommand, context: Context) -> MyResult. "
+            "Or replace it with @command methods"
         )
     return hints[parameters[0]], hints["return"]
 
@@ -91,28 +91,14 @@ def check_defaults(kind: Any) -> None:
                 )
 
 
-def takes_context(state: State[Any, Any]) -> bool:
-    """Whether the commands of this State get a ``Context``."""
-    apply: Any = getattr(state, "apply", None)
-    return bool(commands_of(type(state))) or len(inspect.signature(apply).parameters) == 2
-
-
-def apply_function(state: State[Any, Any]) -> Callable[[Any, Context], Any]:
+def apply_function(state: State) -> Callable[[Any, Context], Any]:
     """Return ``apply(command, context)`` for any kind of State. It rolls nothing back."""
-    untyped: Any = state
     if methods := commands_of(type(state)):
         return lambda call, context: methods[call.__command__.name].apply(state, call, context)
-    if takes_context(state):
-        return cast("Callable[[Any, Context], Any]", untyped.apply)
-    return lambda command, _context: untyped.apply(command)
+    return cast("ApplyState[Any, Any]", state).apply
 
 
-def result_decoder(command: object, default: Callable[[bytes], Any]) -> Callable[[bytes], Any]:
-    """Return the result decoder of a ``@command``, or ``default`` for any other command."""
-    return command.__command__.decode_result if isinstance(command, Call) else default
-
-
-def supported_version(state: State[Any, Any]) -> int:
+def supported_version(state: State) -> int:
     """Return the latest version that this State can apply: its ``state_version``, or 0.
 
     :raises InvalidState: it is not a non-negative integer

@@ -1,45 +1,37 @@
 """A key/value store as a State. It serves as an example, and is enough for many applications."""
 
-from typing import TypeAlias
+from typing import ClassVar
 
 from msgspec import Struct
 
-
-class Put(Struct, frozen=True, tag="put"):
-    """Set ``key`` to ``value``."""
-
-    key: str
-    value: str
-
-
-class Delete(Struct, frozen=True, tag="delete"):
-    """Remove ``key`` if it exists."""
-
-    key: str
-
-
-class CompareAndSet(Struct, frozen=True, tag="cas"):
-    """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
-
-    key: str
-    expected: str | None
-    value: str
-
-
-KeyValueCommand: TypeAlias = Put | Delete | CompareAndSet
+from wraft.core.context import Context
+from wraft.core.state_machine.commands import command
 
 
 class KeyValue(Struct):
     """Maps strings to strings. The result of each command is the previous value, or None."""
 
+    rollback: ClassVar[bool] = False
     items: dict[str, str] = {}
 
-    def apply(self, command: KeyValueCommand) -> str | None:
-        before = self.items.get(command.key)
-        if isinstance(command, Put):
-            self.items[command.key] = command.value
-        elif isinstance(command, Delete):
-            self.items.pop(command.key, None)
-        elif before == command.expected:
-            self.items[command.key] = command.value
+    @command
+    def put(self, _context: Context, key: str, value: str) -> str | None:
+        """Set ``key`` to ``value``."""
+        before = self.items.get(key)
+        self.items[key] = value
+        return before
+
+    @command
+    def delete(self, _context: Context, key: str) -> str | None:
+        """Remove ``key`` if it exists."""
+        return self.items.pop(key, None)
+
+    @command
+    def compare_and_set(
+        self, _context: Context, key: str, expected: str | None, value: str
+    ) -> str | None:
+        """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
+        before = self.items.get(key)
+        if before == expected:
+            self.items[key] = value
         return before

@@ -27,10 +27,8 @@ from wraft.core.state_machine.introspection import (
     app_name_of,
     apply_function,
     check_defaults,
-    result_decoder,
     serializer_of,
     supported_version,
-    takes_context,
     types_of_apply,
     wants_rollback,
 )
@@ -94,7 +92,7 @@ class Program:
     :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
     """
 
-    def __init__(self, state: State[Any, Any], release: Release | None) -> None:
+    def __init__(self, state: State, release: Release | None) -> None:
         self.command_type, result_type = types_of_apply(state)
         self.state = state
         self.release = release
@@ -115,7 +113,7 @@ class Program:
         self._timer_only = {method.call_type for method in methods if method.timer_only}
         self.rollback: Rollback | None = None
         """None if the State declares ``rollback = False``."""
-        if wants_rollback(state) and takes_context(state):
+        if wants_rollback(state):
             self.rollback = Rollback(self.serializer, self.serializer.save())
 
     def load(self, data: bytes) -> None:
@@ -158,7 +156,7 @@ class StateMachine(Generic[Command, Result]):
     :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
     """
 
-    def __init__(self, state: State[Command, Result], *, max_clients: int = MAX_CLIENTS) -> None:
+    def __init__(self, state: State, *, max_clients: int = MAX_CLIENTS) -> None:
         self.state = state
         self.releases = releases_of(type(state))
         self.own = self.program = Program(state, self.releases.own)
@@ -191,7 +189,6 @@ class StateMachine(Generic[Command, Result]):
         """Called between commands, so that the member can send heartbeats. Must not raise."""
         self.missing_release = 0
         """The number of the cluster's release, if lacking it is the cause of ``error``."""
-        self.takes_context = takes_context(state)
 
     def decode_command(self, data: bytes) -> Command:
         """Decode a command. :raises UnsupportedVersion: this version cannot decode it."""
@@ -221,11 +218,9 @@ class StateMachine(Generic[Command, Result]):
         data = outcome.data
         if outcome.status == FAILED:
             raise command_failure(data)
-        decode: Callable[[bytes], Result] = self.own.decode_result
-        if self.takes_context:
-            decode = result_decoder(command, decode)
+        source = command.__command__ if isinstance(command, Call) else self.own
         try:
-            result: Result = decode(data)
+            result: Result = source.decode_result(data)
         except msgspec.DecodeError as error:
             raise OutcomeUnknown(
                 f"the command was applied, but its result does not match its annotation: {error}"
@@ -264,7 +259,7 @@ class StateMachine(Generic[Command, Result]):
             raised something other than an ``Exception``, as ``sys.exit`` does
         """
         batch, timeline = decode_session_commands(data), self.timeline
-        if time > timeline.now:  # noqa: PLR1730 - most entries have no time
+        if time > timeline.now:  # noqa: PLR1730 - avoids a call
             timeline.now = time
         if not batch.commands:  # The leader appended it to fire timers.
             self._report(self._run_timers(skipped=skipped))
@@ -344,7 +339,7 @@ class StateMachine(Generic[Command, Result]):
             if program is self.own or isinstance(error.__cause__, MemoryError):
                 raise
             program = self.program
-        self._use(release, program)
+        self.release, self.program = release, program
 
     def update_state(self) -> None:
         """Bring ``state`` up to date, after an earlier release has applied entries.
@@ -357,9 +352,6 @@ class StateMachine(Generic[Command, Result]):
     def awaits_release(self) -> bool:
         """Whether the cluster has yet to switch to this member's release."""
         return self.release is not None and self.release != self.own.release
-
-    def _use(self, release: Release | None, program: Program) -> None:
-        self.release, self.program = release, program
 
     def _program_of(self, release: Release | None) -> Program:
         if release is None or release == self.own.release:
@@ -419,7 +411,7 @@ class StateMachine(Generic[Command, Result]):
             ) from error
         self.sessions = snapshot.sessions
         self.timeline = snapshot.timeline
-        self._use(snapshot.release, program)
+        self.release, self.program = snapshot.release, program
         self.update_state()
 
     def decode_commands(self, encoded: Collection[bytes]) -> list[Command]:

@@ -44,7 +44,7 @@ _POLL_INTERVAL: Final = 0.02
 
 
 async def bootstrap_cluster(
-    node: Node[Any, Any], transport: Transport, kind: Kind, *, alone: bool, by: str, seconds: float
+    node: Node[Any], transport: Transport, kind: Kind, *, alone: bool, by: str, seconds: float
 ) -> str:
     """See `Member.init`."""
     clock = asyncio.get_running_loop().time
@@ -84,9 +84,7 @@ async def bootstrap_cluster(
     return status.cluster
 
 
-async def _look_for_cluster(
-    node: Node[Any, Any], transport: Transport, size: int, end: float
-) -> None:
+async def _look_for_cluster(node: Node[Any], transport: Transport, size: int, end: float) -> None:
     """Return once a cluster is known, or `size` members are connected and none reports one.
 
     :raises OperationRefused: neither has happened by the time `end`

@@ -22,13 +22,12 @@ from wraft.core import (
     Node,
     NodeId,
     Removed,
-    State,
     Status,
     Storage,
     Transport,
 )
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
-from wraft.core.interfaces import Command, Result
+from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
@@ -64,7 +63,7 @@ _CLOSED: Final = (
 _log = logging.getLogger("wraft.node")
 
 
-class Member(Generic[Command, Result]):
+class Member(Generic[S_co]):
     """A member of a cluster: `async with Member(...) as member`.
 
     Inside the block, `member.node` is its `Node`. A `Member` can be entered only once, in one event
@@ -112,14 +111,14 @@ class Member(Generic[Command, Result]):
     :raises InvalidState: `state` is not a valid State
     """
 
-    node: Node[Command, Result]
+    node: Node[S_co]
     node_id: NodeId
     tokens: Tokens
     """Creates, lists and revokes client tokens while the member is running."""
 
     def __init__(
         self,
-        state: State[Command, Result],
+        state: S_co,
         cluster_key: str,
         *,
         listen: str | None = None,
@@ -293,7 +292,7 @@ class Member(Generic[Command, Result]):
         return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
 
 
-def _stop_when_closed(node: Node[Any, Any], stack: AsyncExitStack) -> None:
+def _stop_when_closed(node: Node[Any], stack: AsyncExitStack) -> None:
     """Stop the node after a page has made a new link. Wait first, because pages need its vote."""
     timers: list[asyncio.TimerHandle] = []
 

@@ -40,7 +40,7 @@ from wraft.transport.webrtc import IntroducerStatus
 if TYPE_CHECKING:
     from wraft.node.member.member import Member
 
-    AnyMember = Member[Any, Any]
+    AnyMember = Member[Any]
 
 Result = TypeVar("Result")
 Seconds = Annotated[float, msgspec.Meta(ge=0)]

@@ -26,7 +26,7 @@ def installed_states() -> dict[str, str]:
     return {point.name: point.value for point in entry_points(group=GROUP)}
 
 
-def load_state(name: str) -> State[Any, Any]:
+def load_state(name: str) -> State:
     """Create a new, empty state.
 
     Modules in the current directory are found as well, as with `python -m`.
@@ -57,10 +57,8 @@ def load_state(name: str) -> State[Any, Any]:
             f"{reference} cannot be called without arguments: {_describe(error)}"
         ) from error
     if not callable(getattr(state, "apply", None)) and not commands_of(type(state)):
-        raise UnknownState(
-            f"{reference} is not a State: it has no method apply(self, command), and no @command"
-        )
-    made: State[Any, Any] = state
+        raise UnknownState(f"{reference} is not a State: it has no @command methods")
+    made: State = state
     return made
 
 

@@ -41,7 +41,7 @@ _log = logging.getLogger("wraft.node")
 class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """The validated options of `wraft run`."""
 
-    state: State[Any, Any]
+    state: State
     state_name: str
     """For `load_state`, which creates a new empty state when the member restarts."""
     cluster_key: str
@@ -86,7 +86,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         from wraft.node.monitoring import Metrics  # noqa: PLC0415  loads slowly
 
         metrics = Metrics()
-    member: Member[Any, Any] = Member(
+    member: Member[Any] = Member(
         settings.state,
         settings.cluster_key,
         **msgspec.structs.asdict(settings.network),
@@ -122,7 +122,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         await control.close(REQUEST_GRACE)
 
 
-def _log_start(member: Member[Any, Any], settings: Settings) -> None:
+def _log_start(member: Member[Any], settings: Settings) -> None:
     cluster = member.node.status().cluster
     fields = {
         "event": "Started",

@@ -97,12 +97,12 @@ class ClientServer:
 
     def __init__(self, handle: Handle) -> None:
         self.handle = handle
-        self._node: Node[Any, Any] | None = None
+        self._node: Node[Any] | None = None
         self._served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
-    def start(self, node: Node[Any, Any], transports: Iterable[object]) -> None:
+    def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
         self._node = node
         self._leader = _leader_for_clients(node.status())
@@ -144,7 +144,7 @@ class _Gate:
 
     def __init__(
         self,
-        node: Node[Any, Any],
+        node: Node[Any],
         serve: Callable[[Connection, Caller], ServedClient],
         served: set[ServedClient],
     ) -> None:
@@ -260,7 +260,7 @@ class ServedClient:
 
     def __init__(
         self,
-        node: Node[Any, Any] | None,
+        node: Node[Any] | None,
         connection: Connection,
         caller: Caller,
         budget: Budget,

@@ -40,7 +40,7 @@ class StateConformance:
     that depend on ``hash``, which differs between processes.
     """
 
-    def make(self) -> State[Any, Any]:
+    def make(self) -> State:
         """Return a new state in its initial condition."""
         raise NotImplementedError("define how to create your state: def make(self) -> State")
 
@@ -60,7 +60,7 @@ class StateConformance:
         command = self.commands()[number]
         return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
 
-    def encode(self, state: State[Any, Any]) -> bytes:
+    def encode(self, state: State) -> bytes:
         """Return the content of a state. Override this if msgspec cannot encode it."""
         try:
             return msgspec.msgpack.encode(state)
@@ -186,7 +186,7 @@ class StateConformance:
 
     # --- helpers ----------------------------------------------------------------------------------
 
-    def _difference(self, one: State[Any, Any], other: State[Any, Any]) -> str | None:
+    def _difference(self, one: State, other: State) -> str | None:
         """Describe where two states differ. Equal sets may encode in different orders."""
         if self.encode(one) == self.encode(other):
             return None
@@ -215,14 +215,14 @@ class StateConformance:
             raise AssertionError(str(error)) from error
         return [msgspec.msgpack.decode(data, type=command_type) for data in log]
 
-    def _replay(self, commands: Sequence[Any]) -> State[Any, Any]:
+    def _replay(self, commands: Sequence[Any]) -> State:
         """Return a new state after these commands."""
         state = self.make()
         for number, command in enumerate(commands):
             self._apply(state, command, number)
         return state
 
-    def _apply(self, state: State[Any, Any], command: Any, number: int) -> Outcome:
+    def _apply(self, state: State, command: Any, number: int) -> Outcome:
         """Apply a command. An exception is a result too, and must be the same on every member."""
         now, version = 1_800_000_000.0 + number, supported_version(state)
         context = Context(self.sender(number), now, version, number, 1 + number * 1000)

@@ -7,16 +7,17 @@ Record the operations, choose a ``Model`` of the data, and ``check``:
     recorder.returned(call, None)
     verdict = check(KeyValueModel(), recorder.operations)
     assert verdict.result is Result.LINEARIZABLE, verdict
-
-This package may import the interfaces, and ``state_machine.keyvalue``.
 """
 
 from wraft.testing.linearizability.checker import Result, Verdict, check
 from wraft.testing.linearizability.models import (
+    CompareAndSet,
     CounterModel,
+    Delete,
     Get,
     KeyValueModel,
     Model,
+    Put,
     SequentialModel,
     StateModel,
 )
@@ -24,11 +25,14 @@ from wraft.testing.linearizability.operations import UNKNOWN, Operation, Recorde
 
 __all__ = [
     "UNKNOWN",
+    "CompareAndSet",
     "CounterModel",
+    "Delete",
     "Get",
     "KeyValueModel",
     "Model",
     "Operation",
+    "Put",
     "Recorder",
     "Result",
     "SequentialModel",

@@ -7,8 +7,9 @@ from typing import Any, Generic, Protocol, TypeAlias, TypeVar
 import msgspec
 from msgspec import Struct
 
+from wraft.core.context import Context
 from wraft.core.interfaces import State
-from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, Put
+from wraft.core.state_machine.introspection import apply_function
 from wraft.testing.linearizability.operations import UNKNOWN, Unknown
 
 S = TypeVar("S")
@@ -58,6 +59,27 @@ class Get(Struct, frozen=True, tag="get"):
     key: str
 
 
+class Put(Struct, frozen=True, tag="put"):
+    """Set ``key`` to ``value``."""
+
+    key: str
+    value: str
+
+
+class Delete(Struct, frozen=True, tag="delete"):
+    """Remove ``key`` if it exists."""
+
+    key: str
+
+
+class CompareAndSet(Struct, frozen=True, tag="cas"):
+    """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
+
+    key: str
+    expected: str | None
+    value: str
+
+
 KeyValueInput: TypeAlias = Get | Put | Delete | CompareAndSet
 Value: TypeAlias = tuple[str, ...]
 
@@ -100,12 +122,12 @@ class CounterModel(SequentialModel[int, int, int]):
 class StateModel(SequentialModel[bytes, Input, Output]):
     """Uses your own ``State`` as its specification, with a single key for all operations.
 
-    Every step decodes and encodes the state, so keep it small.
+    Every step decodes and encodes the state, so keep it small. Commands get an empty context.
 
     :param make: returns a new state that msgspec can encode
     """
 
-    def __init__(self, make: Callable[[], State[Input, Output]]) -> None:
+    def __init__(self, make: Callable[[], State]) -> None:
         state: Any = make()
         self._initial = msgspec.msgpack.encode(state)
         self._decode: Callable[[bytes], Any] = msgspec.msgpack.Decoder(type(state)).decode
@@ -116,5 +138,5 @@ class StateModel(SequentialModel[bytes, Input, Output]):
 
     def apply(self, state: bytes, wanted: Input, /) -> tuple[bytes, Output]:
         copy = self._decode(state)
-        output: Output = copy.apply(wanted)
+        output: Output = apply_function(copy)(wanted, Context())
         return msgspec.msgpack.encode(copy), output

@@ -1,6 +1,6 @@
 """The States of simulated members. They list every applied command, which exposes any error.
 
-``Ledger`` is the basic one, ``TimedLedger`` adds lease-style timers, ``ContextLedger`` takes a
+``Ledger`` is the basic one, ``TimedLedger`` adds lease-style timers, ``ContextLedger`` uses its
 context, and ``PROGRAMS`` are for rolling updates.
 """
 
@@ -24,13 +24,14 @@ class Append(Struct, frozen=True):
 class Ledger(Struct):
     """The names in the order in which they were applied. The result is the position, from 1."""
 
+    rollback: ClassVar[bool] = False
     names: list[int] = []
 
     def command(self, name: int) -> Append:
         """Return the command that appends this name."""
         return Append(name)
 
-    def apply(self, command: Append) -> int:
+    def apply(self, command: Append, _context: Context, /) -> int:
         self.names.append(command.name)
         return len(self.names)
 
@@ -40,9 +41,9 @@ class StainedLedger(Ledger):
 
     stain: int = 0
 
-    def apply(self, command: Append) -> int:
+    def apply(self, command: Append, context: Context) -> int:
         self.stain = (self.stain * 31 + command.name) % 1_000_003
-        return super().apply(command)
+        return super().apply(command, context)
 
 
 def duration_of(name: int) -> float:
@@ -56,7 +57,7 @@ class TimedLedger(Ledger):
     running: list[int] = []
     """Not a set, whose order (and therefore the snapshot) would depend on removed items."""
 
-    def apply(self, command: Append) -> int:
+    def apply(self, command: Append, context: Context) -> int:
         name = command.name
         if name < 0:
             if -name not in self.running:  # Two leaders have proposed it.
@@ -64,7 +65,7 @@ class TimedLedger(Ledger):
             self.running.remove(-name)
         elif duration_of(name):
             self.running.append(name)
-        return super().apply(command)
+        return super().apply(command, context)
 
     def timers(self) -> Mapping[Hashable, float]:
         return {name: duration_of(name) for name in self.running}
@@ -97,13 +98,14 @@ class ContextLedger(Ledger):
     an exception would only roll the command back.
     """
 
+    rollback: ClassVar[bool] = True
     contexts: list[tuple[str, float, float]] = []
     """The sender, the time and a random number of each command."""
     running: dict[int, tuple[int, float]] = {}
     """The number and due time of each timer, keyed by the name of the command that set it."""
     broken: list[str] = []
 
-    def apply(self, command: Append, context: Context) -> int:  # type: ignore[override]  # adds context
+    def apply(self, command: Append, context: Context) -> int:
         name = command.name
         if name == _REFUSED:
             self.names.append(name)
@@ -122,7 +124,7 @@ class ContextLedger(Ledger):
             context.call_at(context.now + 0.1, Append, _REFUSED)
         elif name % 7 == 1 and self.running:
             context.cancel(self.running.popitem()[1][0])
-        return super().apply(command)
+        return super().apply(command, context)
 
     def _check(self, name: int, context: Context) -> None:
         now = context.now
@@ -175,6 +177,7 @@ class VersionedLedger(Ledger):
 
     versions: list[int] = []
 
+    rollback: ClassVar[bool] = True
     state_version: ClassVar[int]
 
     def command(self, name: int) -> Append:
@@ -191,14 +194,15 @@ class VersionedLedger(Ledger):
     def restore(self, data: bytes) -> None:
         self.names, self.versions = _decode_lists(data)
 
-    def append(self, command: First | Second | Third, version: int) -> int:
+    def append(self, command: First | Second | Third, context: Context) -> int:
+        version = context.version
         if version < command.state_version:
             raise AssertionError(f"{command} is applied in version {version}")
         # A program cannot know what a later version changes.
         self.versions.append(min(version, self.state_version))
         if is_deep(command.name) and self.state_version < _CORRECTED:
             raise RecursionError("with the state changed in part")
-        return super().apply(command)
+        return super().apply(command, context)
 
 
 class FirstProgram(VersionedLedger):
@@ -207,7 +211,7 @@ class FirstProgram(VersionedLedger):
     state_version: ClassVar[int] = 1
 
     def apply(self, command: First, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context.version)
+        return self.append(command, context)
 
 
 class SecondProgram(VersionedLedger):
@@ -216,7 +220,7 @@ class SecondProgram(VersionedLedger):
     state_version: ClassVar[int] = 2
 
     def apply(self, command: First | Second, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context.version)
+        return self.append(command, context)
 
 
 class ThirdProgram(VersionedLedger):
@@ -225,7 +229,7 @@ class ThirdProgram(VersionedLedger):
     state_version: ClassVar[int] = 3
 
     def apply(self, command: First | Second | Third, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context.version)
+        return self.append(command, context)
 
 
 PROGRAMS: Final = (FirstProgram, SecondProgram, ThirdProgram)

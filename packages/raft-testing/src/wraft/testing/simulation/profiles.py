@@ -128,7 +128,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     state_timers: bool = False
     """The state has timers (``interfaces.TimedState``). Unless clocks jump, none expires early."""
     state_context: bool = False
-    """The state takes a ``Context``, sets timers and refuses commands. Each time a member starts,
+    """The state uses its ``Context``, sets timers and refuses commands. Each time a member starts,
     it gets a new wall clock, which may be wrong by years."""
     timer_late: float = 0.002
     """Mean delay of timers in seconds."""

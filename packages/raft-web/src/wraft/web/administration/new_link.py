@@ -103,7 +103,7 @@ class NewLink:
         self,
         document: Document,
         store: ClusterStore,
-        node: Node[Any, Any],
+        node: Node[Any],
         room: FullRoom[Any],
         *,
         presence: PeopleBar,

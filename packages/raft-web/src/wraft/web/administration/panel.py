@@ -107,7 +107,7 @@ class AdministrationPanel:
     def __init__(
         self,
         document: Document,
-        node: Node[Any, Any],
+        node: Node[Any],
         *,
         restart: Callable[[AfterStop], None],
         local_space: Callable[[], int | None],

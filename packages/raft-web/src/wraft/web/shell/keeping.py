@@ -34,7 +34,7 @@ class Keeping:
     """
 
     def __init__(
-        self, document: Document, node: Node[Any, Any], transport: KeeperTransport, empty: object
+        self, document: Document, node: Node[Any], transport: KeeperTransport, empty: object
     ) -> None:
         self._document = document
         self._noun = document.settings.noun

@@ -58,7 +58,7 @@ class MemberDisplay:
     document: Document
     page: Page
     store: ClusterStore
-    node: Node[Any, Any]
+    node: Node[Any]
     room: WindowMember
     transport: BrowserTransport
     keepers: KeeperTransport | None  # None if the site has none

@@ -147,7 +147,7 @@ class MemberRunner:
         self._on_close = [one.leave for one in parts]
         if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records
-        node: Node[Any, Any] = Node(
+        node: Node[Any] = Node(
             page.make_state(),
             node_id=member,
             storage=storage,
@@ -232,7 +232,7 @@ class MemberRunner:
         urls = introducer_urls(self._document.settings.keepers, self._document.address)
         return self._connect_keepers(key, urls, **options)
 
-    async def _finish(self, node: Node[Any, Any], after_stop: AfterStop) -> None:
+    async def _finish(self, node: Node[Any], after_stop: AfterStop) -> None:
         """Carry out what the user decided, now that the member has stopped."""
         store = self.store
         if after_stop is AfterStop.FORCE_NEW_CLUSTER:
@@ -298,7 +298,7 @@ class MemberRunner:
         if self._storage_loss is not None and self.display is not None:
             self.display.node.halt(StorageFailed(str(self._storage_loss)))
 
-    def _restart(self, node: Node[Any, Any], after_stop: AfterStop) -> None:
+    def _restart(self, node: Node[Any], after_stop: AfterStop) -> None:
         self._restart_after(partial(self._finish, node, after_stop))
 
     def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:

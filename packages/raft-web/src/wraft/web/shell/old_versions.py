@@ -175,7 +175,7 @@ class OldVersions:
 
     def watch(
         self,
-        node: Node[Any, Any],
+        node: Node[Any],
         room: FullRoom[Any],
         missing: MissingItems | None,
         rejoin: Callable[[], None],

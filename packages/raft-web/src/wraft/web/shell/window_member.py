@@ -99,7 +99,7 @@ class WindowMember(BaseRoom):
     def __init__(
         self,
         document: Document,
-        node: Node[Any, Any],
+        node: Node[Any],
         store: ClusterStore,
         route: str,
         internals: Internals,

@@ -9,6 +9,7 @@ import msgspec
 from js import document
 from pyodide.ffi import create_proxy
 
+from wraft.core import Context
 from wraft.web.app import Room
 from wraft.web.elements import JsElement
 
@@ -27,11 +28,11 @@ class Counter(msgspec.Struct):
 
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, context: Context) -> int:
         if command.amount == 13:
             raise ValueError("13 is not counted")
         self.total += int(random.random() * 1e9) if command.amount == 77 else command.amount
-        return self.apply(command) if command.amount == 99 else self.total
+        return self.apply(command, context) if command.amount == 99 else self.total
 
 
 class CounterPage:

@@ -16,7 +16,7 @@ class LinkReport(Struct, frozen=True, array_like=True):
     buffered: int = 0
     path: str = ''
 
-class Report(Struct, frozen=True, array_like=True, tag=1):
+class Report(Struct, frozen=True, array_like=True):
     member: str
     host: str
     role: str

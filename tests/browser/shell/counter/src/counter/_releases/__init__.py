@@ -5,5 +5,5 @@
 # isort: skip_file
 # mypy: ignore-errors
 RELEASES = [  # hash, State, checksum
-    ('1d3599a4e0b7a912', 'counter:Counter', 'fa509827afd117ac'),  # r1
+    ('2744d9503e28c77d', 'counter:Counter', '577dc71847b2c030'),  # r1
 ]

@@ -8,6 +8,7 @@ from __future__ import annotations
 import random
 from typing import Any
 import msgspec
+from wraft.core import Context
 
 class Add(msgspec.Struct, tag=True):
     amount: int
@@ -15,8 +16,8 @@ class Add(msgspec.Struct, tag=True):
 class Counter(msgspec.Struct):
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, context: Context) -> int:
         if command.amount == 13:
             raise ValueError('13 is not counted')
         self.total += int(random.random() * 1000000000.0) if command.amount == 77 else command.amount
-        return self.apply(command) if command.amount == 99 else self.total
+        return self.apply(command, context) if command.amount == 99 else self.total

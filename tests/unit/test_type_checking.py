@@ -1,0 +1,77 @@
+"""Type checkers know the State behind each handle.
+
+Each ignored line is a mistake. `make verify` fails if mypy accepts one, because it reports unused
+ignore comments.
+"""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import assert_type
+
+import pytest
+from msgspec import Struct
+
+from wraft.coordination import Coordination, Put
+from wraft.core import Context, Node, RaftError, command
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.node import Member
+from wraft.node.testing import MakeCluster
+from wraft.testing import Replica
+from wraft.web import Room
+
+
+class Tickets(Struct):
+    left: int = 3
+
+    @command
+    def buy(self, context: Context, count: int) -> int:
+        return count
+
+
+async def with_commands(room: Room[Tickets], raft_cluster: MakeCluster) -> None:
+    storage, transport = MemoryStorage(), MemoryNetwork().transport()
+    node = Node(Tickets(), node_id="a", storage=storage, transport=transport)
+    own, foreign = Tickets.buy(1), KeyValue.delete("a")
+    assert_type(await node.propose(own), int)
+    assert_type(await node.propose_many([own]), list[int | RaftError])
+    assert_type(await room.propose(own), int)
+    assert_type(node.blocking().read(lambda tickets: tickets.left), int)
+    assert_type(Member(Tickets(), "key").node, Node[Tickets])
+    assert_type((await raft_cluster(state=Tickets)).leader, Node[Tickets])
+
+    _ = node.state.lefft  # type: ignore[attr-defined]
+    await node.read(lambda tickets: tickets.lefft)  # type: ignore[attr-defined]
+    await node.propose("nonsense")  # type: ignore[arg-type]
+    await node.propose(foreign)  # type: ignore[arg-type]
+    await node.propose(Tickets.buy)  # type: ignore[arg-type]
+    node.enqueue(foreign)  # type: ignore[arg-type]
+    node.blocking().propose(foreign)  # type: ignore[arg-type]
+    Replica(Tickets()).propose(foreign)  # type: ignore[arg-type]
+    await room.propose(foreign)  # type: ignore[arg-type]
+
+
+async def with_apply(node: Node[Coordination], room: Room[Coordination]) -> None:
+    assert_type(await node.propose(Put("a", "1")), int)
+    assert_type(await room.propose(Put("a", "1")), int)
+    assert_type(Replica(Coordination()).propose(Put("a", "1")), int)
+    await node.propose("nonsense")  # type: ignore[call-overload]
+
+
+@pytest.mark.slow
+def test_pyright_rejects_the_same_lines_as_mypy(tmp_path: Path) -> None:
+    source, config = Path(__file__), tmp_path / "pyrightconfig.json"
+    config.write_text('{"enableTypeIgnoreComments": false}')
+    pyright = source.parents[2] / "node_modules/.bin/pyright"
+    run = subprocess.run(
+        [pyright, "--outputjson", "--project", config, "--pythonpath", sys.executable, source],
+        capture_output=True,
+        check=False,
+    )
+    errors = json.loads(run.stdout)["generalDiagnostics"]
+    lines = source.read_text().splitlines()
+    mistakes = {number for number, line in enumerate(lines) if re.search(r"ignore\[", line)}
+    assert {error["range"]["start"]["line"] for error in errors} == mistakes, errors
