@@ -79,8 +79,12 @@ def test_a_naive_command_takes_a_decoy(
     assert any(url.startswith(index.url) for url in places.values())
 
 
-@pytest.mark.parametrize("package", ["wraft-web[build]", f"{ROOT}/packages/raft-web[build]"], ids=["wheel", "folder"])
-def test_a_page_gets_only_ours(package: str, install: Install, index: Index, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "package", ["wraft-web[build]", f"{ROOT}/packages/raft-web[build]"], ids=["wheel", "folder"]
+)
+def test_a_page_gets_only_ours(
+    package: str, install: Install, index: Index, tmp_path: Path
+) -> None:
     """With installed wheels, outside of the repository, and with a lock that must be renewed."""
     wraft = install(package).folder / "bin/wraft"
     run(wraft, "web", "new", "tally", cwd=tmp_path)

@@ -171,7 +171,9 @@ def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) 
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("source", ["deploy/containers/Containerfile", "docs/how_to/host_a_page.md"])
+@pytest.mark.parametrize(
+    "source", ["deploy/containers/Containerfile", "docs/how_to/host_a_page.md"]
+)
 def test_what_is_installed_for_hosting_serves_a_site_with_a_keeper(
     source: str, install: Install, tmp_path: Path
 ) -> None:

@@ -76,9 +76,7 @@ def description(readme: str, folder: str, address: str, tag: str) -> str:
 
     # Code blocks are between the fences.
     parts = re.split(r"(^```.*?^```)", readme, flags=re.MULTILINE | re.DOTALL)
-    return "".join(
-        part if part.startswith("```") else _LINK.sub(replace, part) for part in parts
-    )
+    return "".join(part if part.startswith("```") else _LINK.sub(replace, part) for part in parts)
 
 
 def _files(package: Path) -> list[str]:

@@ -6,7 +6,6 @@ amortized cost per command is therefore independent of the state's size, and eac
 reapplied at most once.
 """
 
-import logging
 from collections.abc import Callable
 from typing import Final
 
@@ -19,15 +18,18 @@ _MIN_WEIGHT: Final = 16 * 1024
 _SLOW_BYTES: Final = 512 * 1024
 """Loading a state of this size takes about 10 ms."""
 
-_log = logging.getLogger("wraft.core")
-
 
 class Rollback:
-    """Restores a state to what it was after the last recorded change."""
+    """Restores a state to what it was after the last recorded change.
 
-    def __init__(self, serializer: Serializer, saved: bytes) -> None:
+    :param on_slow: called with the state's size in bytes, at the first rollback of a large state
+    """
+
+    def __init__(
+        self, serializer: Serializer, saved: bytes, on_slow: Callable[[int], None] | None = None
+    ) -> None:
         self._serializer = serializer
-        self._has_warned = False
+        self._on_slow = on_slow
         self.reset(saved, is_own=True)
 
     def reset(self, saved: bytes, *, is_own: bool = False) -> None:
@@ -48,13 +50,9 @@ class Rollback:
 
         :raises StateFailed: the state is now unknown
         """
-        if len(self._saved) > _SLOW_BYTES and not self._has_warned:
-            self._has_warned = True
-            _log.warning(
-                "each refused command rolls back a state of %d kB, which is slow. If all commands "
-                "check before they change anything, add `rollback = False` to the State's class",
-                len(self._saved) // 1000,
-            )
+        if len(self._saved) > _SLOW_BYTES and self._on_slow is not None:
+            self._on_slow(len(self._saved))
+            self._on_slow = None
         if self._is_own and not self._changes and self._serializer.is_unchanged(self._saved):
             return
         try:
