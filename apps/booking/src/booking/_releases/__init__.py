@@ -4,9 +4,3 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
-<<<<<<< HEAD
-RELEASES = [  # hash, State, checksum
-    ('218bb65a7c9baa3a', 'booking.state:Plan', 'a64a3130ffe93122'),  # r1
-]
-=======
->>>>>>> ship

@@ -4,9 +4,3 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
-<<<<<<< HEAD
-RELEASES = [  # hash, State, checksum
-    ('99875bf33765db3a', 'todo.state:TodoState', 'b0fe22690debd59a'),  # r1
-]
-=======
->>>>>>> ship

@@ -4,9 +4,3 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
-<<<<<<< HEAD
-=======
-RELEASES = [  # hash, State, checksum
-    ('2744d9503e28c77d', 'counter:Counter', '577dc71847b2c030'),  # r1
-]
->>>>>>> form
