@@ -25,6 +25,9 @@ CHROMIUM_ARGUMENTS = (
     "--disable-background-networking",
     "--disable-component-update",
     "--disable-sync",
+    # This turns off the heap profiler, which Chromium 156 enables in a small share of its launches.
+    # It can crash a page by reading past a JSPI stack, on which Pyodide's own event loop runs.
+    "--enable-benchmarking",
 )
 
 STORAGE_TYPES = "cache_storage,cookies,file_systems,indexeddb,local_storage,service_workers"
