@@ -28,6 +28,7 @@ from typing import (
 )
 
 import msgspec
+from msgspec.structs import asdict, astuple
 
 from wraft.core.context import Context
 from wraft.core.errors import InvalidState, Refused
@@ -117,6 +118,8 @@ class CommandMethod(Generic[P, R]):
         """The position of each parameter whose default is ``NEW_ID``."""
         self._positional = [p.name for p in parameters[2:] if p.kind is not p.KEYWORD_ONLY]
         self._defaults = {p.name: p.default for p in parameters[2:] if p.default is not p.empty}
+        self._is_plain = not self._defaults and len(self._positional) == len(parameters[2:])
+        """Whether ``call_type`` has the method's own signature, which is much faster."""
         self._since = since
         for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
             if type(version) is not int or version < 0:
@@ -137,6 +140,8 @@ class CommandMethod(Generic[P, R]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[Any, R]:
         """Return the command as a value. :raises TypeError: the arguments do not match."""
+        if self._is_plain and len(args) == len(self._positional) and not kwargs:
+            return self.call_type(*args)
         if self._ids:
             self.fill_ids(args, kwargs)
         arguments = dict(zip(self._positional, args, strict=False), **kwargs)
@@ -187,7 +192,9 @@ class CommandMethod(Generic[P, R]):
             raise Refused(f"Only a timer can run {self.name}.")
         if not self._optimistic and isinstance(context, Guess):
             raise NotOptimistic
-        return self.function(state, context, **msgspec.structs.asdict(call))
+        if self._is_plain:
+            return self.function(state, context, *astuple(call))
+        return self.function(state, context, **asdict(call))
 
     @cached_property
     def call_type(self) -> type[Call[Any, R]]:
@@ -215,7 +222,7 @@ class CommandMethod(Generic[P, R]):
             },
             tag=self.name,
             rename={"type": "type_"},  # "type" holds the tag.
-            kw_only=True,
+            kw_only=not self._is_plain,
             # An older program can read a command only if it uses no new parameter.
             omit_defaults=True,
             forbid_unknown_fields=True,
