@@ -78,6 +78,18 @@ async def test_a_new_rule_applies_only_to_new_commands(builds: Builds) -> None:
         assert data_of(ann.state) == THREE
 
 
+@pytest.mark.parametrize("name", ["ann", "newcomer"])
+async def test_the_first_command_of_an_updated_bot_follows_its_own_rules(
+    builds: Builds, name: str
+) -> None:
+    devices, two = Devices(), builds.build(ONE, TWO)
+    async with devices.open("ann", builds.build(ONE)) as ann:
+        await devices.keep(ann)
+    async with devices.open(name, two) as bot:
+        with pytest.raises(Refused, match="Check the year"):
+            await bot.propose(two.save("Typo", 26))
+
+
 async def _use(node: Node[Any], code: Code, rng: Random) -> None:
     """Enter random commands, and check that this code applies them."""
     app: Any = type(node.state)

@@ -178,6 +178,15 @@ def test_a_release_that_git_lost_must_be_restored_or_discarded(
     assert (project.run("check"), project.numbers()) == ("", numbers)
 
 
+def test_a_lost_release_is_found_after_the_project_has_moved(project: Project) -> None:
+    project.commit({})
+    project.commit({"tea": "milk"})
+    (project.folder / "app").mkdir()
+    project.git("revert --no-edit HEAD", "mv src pyproject.toml app", "commit -m Move")
+    project.folder /= "app"
+    assert "lacks releases that the git history has" in project.refusal("check")
+
+
 def test_without_git_the_site_has_the_lost_releases(project: Project) -> None:
     (page := project.folder / "site/store").mkdir(parents=True)
     (page / RECORD).write_text(record_of(read_app(project.folder)))

@@ -149,6 +149,8 @@ class Raft(RaftState):
                 _on_persisted(self, item)
             else:
                 _on_other_input(self, item)
+        if proposals and len(self.versions.releases) > 1:
+            proposals = state_versions.defer_until_upgrade(self, proposals)
         leadership = self.leadership
         if leadership is not None:
             if proposals:

@@ -116,23 +116,35 @@ def _lost_in_site(app: App, site: Path) -> dict[str, str]:
 def _lost_in_git(app: App, say: Say) -> dict[str, str]:
     """Search only the ancestors of HEAD, because other branches may never be merged."""
     source = app.folder.resolve() / "src"
-    if not any((folder / ".git").exists() for folder in source.parents):
+    root = next((folder for folder in source.parents if (folder / ".git").exists()), None)
+    if root is None:
         return {}
 
-    def git(arguments: str) -> str:
-        command = ["git", "-c", "core.quotePath=false", *arguments.split()]
-        return subprocess.check_output(command, cwd=source, encoding="utf-8")  # noqa: S603 - no shell
+    def is_ours(folder: Path, name: str) -> bool:
+        """Whether a file is in this app, or where its package was before the app was moved."""
+        package = name.partition("/")[0]
+        return folder == source or (
+            (source / package).is_dir() and not any((folder / package).glob("*.py"))
+        )
+
+    def git(arguments: str, *paths: str) -> str:
+        command = ["git", "-c", "core.quotePath=false", *arguments.split(), *paths]
+        return subprocess.check_output(command, cwd=root, encoding="utf-8")  # noqa: S603 - no shell
 
     try:
         if git("rev-parse --is-shallow-repository").strip() == "true":
             say("warning: a shallow clone can hide a lost release: run `git fetch --unshallow`")
         log = git(
             "log --full-history --topo-order --root -m --no-renames --no-follow --diff-filter=AM "
-            f"--name-only --relative --format=%x00%H --ignore-missing HEAD -- */{FOLDER}/*"
+            f"--name-only --format=%x00%H --ignore-missing HEAD -- */{FOLDER}/*"
         )
-        oldest_first = map(str.split, reversed(log.split("\0")[1:]))
-        lost = {one: at for at, *files in oldest_first for one in files if _is_lost(app, one)}
-        return {name: git(f"show {commit}:./{name}") for name, commit in lost.items()}
+        lost = {}
+        for commit, *paths in map(str.splitlines, reversed(log.split("\0")[1:])):
+            for path in paths:
+                folder, _, name = f"./{path}".rpartition("/src/")
+                if _is_lost(app, name) and is_ours(root / folder / "src", name):
+                    lost[name] = f"{commit}:{path}"
+        return {name: git("show", blob) for name, blob in lost.items()}
     except (OSError, subprocess.CalledProcessError) as error:
         say(f"warning: the git history was not searched for lost releases: {error}")
         return {}

@@ -27,10 +27,17 @@ seen its result.
 
 from msgspec import Struct
 
-from wraft.core.consensus.effects import ApplyFailed
+from wraft.core.consensus.effects import ApplyFailed, Proposed
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, Release, RequestId
-from wraft.core.wire.messages import NO_HEADER, TOO_NEW, Answer, StateVersions, encode_versions
+from wraft.core.wire.messages import (
+    NO_HEADER,
+    NOT_LEADER,
+    TOO_NEW,
+    Answer,
+    StateVersions,
+    encode_versions,
+)
 
 
 class Versions(Struct):
@@ -116,6 +123,14 @@ def own_upgrade(raft: RaftState) -> tuple[Release, Release] | None:
     if current is not None and current in releases[:-1] and raft.versions.can_apply:
         return current, releases[-1]
     return None
+
+
+def defer_until_upgrade(raft: RaftState, proposals: list[Proposed]) -> list[Proposed]:
+    """Reject this member's proposals while older code might apply them. They will be retried."""
+    if raft.configuration.members and own_upgrade(raft) is None:
+        return proposals
+    raft.answer("", [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
+    return []
 
 
 def next_release(raft: RaftState) -> Release | None:
