@@ -171,7 +171,7 @@ class Noting(New):
 
 
 @pytest.mark.slow
-async def test_commands_have_a_time_from_the_first_version_that_takes_a_context() -> None:
+async def test_a_command_keeps_its_version_sender_and_time_across_an_update() -> None:
     async with running(Old) as cluster:
         node = await cluster.start(B, Noting())
         await cluster.nodes[A].admin.transfer_leadership(A)
@@ -180,7 +180,7 @@ async def test_commands_have_a_time_from_the_first_version_that_takes_a_context(
             await cluster.start(name, Noting())
         await cluster.settle(version=2)
         await node.propose(Double())
-        expected = [(1, C, False), (2, B, True)]
+        expected = [(1, C, True), (2, B, True)]
         await eventually(lambda: all(one.state.seen == expected for one in cluster.nodes.values()))
 
 

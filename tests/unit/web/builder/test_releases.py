@@ -458,8 +458,8 @@ def test_the_builder_imports_a_new_app_in_another_process(tmp_path: Path) -> Non
     page.write_text(page.read_text() + "import js")
     assert empty_view(app, said.append) == ""
     assert said == []
-    state.write_text(state.read_text().replace("last", "latest"))
-    with pytest.raises(BuildError, match="Items has no field `last`"):
+    state.write_text(state.read_text().replace("items", "things"))
+    with pytest.raises(BuildError, match="Items has no field `items`"):
         release_app(app, said.append)
     page.write_text("1 / 0")
     assert empty_view(app, said.append) == ""
