@@ -10,6 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from tools.harness.repository import ROOT
+from wraft import cli
 from wraft.web.builder import serve
 
 
@@ -55,7 +56,9 @@ def main() -> int:
     try:
         print('Each browser will warn about the certificate: choose "Advanced", and continue.')
         domain = f"{address}:{given.port}"
-        return serve.main([given.site, "--port", backend, "--keep", data, "--domain", domain])
+        return cli.main(
+            ["web", "serve", given.site, "--port", backend, "--keep", data, "--domain", domain]
+        )
     finally:
         with suppress(ProcessLookupError):  # Ctrl-C reaches Caddy too.
             os.kill(caddy, signal.SIGTERM)

@@ -1,17 +1,18 @@
 """The real parsers accept every `wraft` command in the documents and the deployment files."""
 
+import io
 import re
 import shlex
-from argparse import ArgumentParser
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import redirect_stderr
 from pathlib import Path
-from typing import NoReturn
 
+import click
 import pytest
 
 from tools.harness.repository import ROOT
-from wraft.cli import COMMANDS, main
+from wraft.cli import main
+from wraft.node.cli.subcommand import Subcommand
 
 PLACES = ("*.md", "docs/**/*.md", "*/README.md", "*/*/README.md", "packages/*/src/**/*.md")
 FILES = sorted(
@@ -23,7 +24,7 @@ COMMAND = re.compile(
 )
 VARIABLES = {"WRAFT_OPTIONS": "run", "INTRODUCER_OPTIONS": "introducer", "OPTIONS": "web serve x"}
 KEY_LABEL = re.compile(r"[a-z ]+ 1")  # such as `wraft view secret 1` in the protocol reference
-INCOMPLETE = re.compile(r"required|expected (at least )?one argument")
+INCOMPLETE = re.compile(r"Missing (argument|command)|requires an argument|Commands:")
 
 
 def command_lines(path: Path) -> Iterator[tuple[str, bool]]:
@@ -59,27 +60,14 @@ def arguments_of(line: str) -> list[str]:
 def check(line: str, *, complete: bool) -> None:
     """Parse a command without running it. A mention may omit arguments, but not invent options."""
     arguments = arguments_of(line)
-    assert arguments[0] in {*COMMANDS, "COMMAND", "--help", "--version"}, f"wraft {line}"
-    parse_args = ArgumentParser.parse_args
-
-    def parse(parser: ArgumentParser, given: Sequence[str]) -> NoReturn:
-        parse_args(parser, given)
-        raise SystemExit
-
-    def error(parser: ArgumentParser, message: str) -> NoReturn:
-        assert not complete, f"wraft {line}: {message}"
-        assert INCOMPLETE.search(message), f"wraft {line}: {message}"
-        known = re.findall(r"^  (?:-\w, )?(--[\w-]+)", parser.format_help(), re.MULTILINE)
-        assert {word for word in arguments if word.startswith("--")} <= {*known}, f"wraft {line}"
-        raise SystemExit
-
-    with pytest.MonkeyPatch.context() as patch, suppress(SystemExit):
-        patch.setattr(ArgumentParser, "parse_args", parse)
-        patch.setattr(ArgumentParser, "error", error)
-        patch.setattr("wraft.keeper.cli._location", str)  # It requires an existing database.
-        for name in ("new", "dev", "build", "bundle"):  # `wraft web` calls `parse_known_args`.
-            patch.setattr(f"wraft.web.cli._{name}", lambda _: None)
-        main(arguments)
+    if arguments[0] == "COMMAND":
+        return
+    with pytest.MonkeyPatch.context() as patch, redirect_stderr(io.StringIO()) as error:
+        for kind in click.Command, Subcommand:
+            patch.setattr(kind, "invoke", lambda *_: None)
+        if main(arguments):
+            assert not complete, f"wraft {line}: {error.getvalue()}"
+            assert INCOMPLETE.search(error.getvalue()), f"wraft {line}: {error.getvalue()}"
 
 
 @pytest.mark.parametrize(

@@ -3,9 +3,9 @@
 import importlib
 import re
 import runpy
-from argparse import ArgumentParser
 from pathlib import Path
 
+import click
 import pytest
 from sphinx.util.matching import get_matching_files
 
@@ -66,12 +66,10 @@ def test_the_navigation_leads_to_every_page() -> None:
 
 
 def test_a_command_is_described_with_its_subcommands_and_options() -> None:
-    parser = ArgumentParser("fly", description="Flies *anywhere*.")
-    subparser = parser.add_subparsers().add_parser("to", description="go there")
-    subparser.add_argument("place", help="see --speed")
-    subparser.add_argument("--speed", type=int, default=3, help="in km/h (default: %(default)s)")
-    text = "\n".join(describe(parser))
+    speed = click.Option(["--speed"], default=3, show_default=True, help="in km/h")
+    to = click.Command("to", params=[click.Argument(["place"]), speed], help="see --speed")
+    text = "\n".join(describe(click.Group(commands=[to], help="Flies *anywhere*."), "fly"))
     assert "Flies \\*anywhere\\*." in text
     assert "## to" in text
-    assert "`place`\n: see `--speed`" in text
-    assert "`--speed SPEED`\n: in km/h (default: 3)" in text
+    assert "fly to [OPTIONS] PLACE\n```\n\nsee `--speed`" in text
+    assert "`--speed INTEGER`\n: in km/h \\[default: 3\\]" in text

@@ -258,7 +258,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a survivor takes writes before others have joined",
         "test_two_survivors_take_no_write_until_one_of_them_is_chosen",
         "node/cli/force_new_cluster.py",
-        "await_voters=not options.alone",
+        "await_voters=not alone",
         "await_voters=False",
     ),
     Mutant(

@@ -36,7 +36,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a survivor takes writes alone after skipping an entry",
         "test_a_survivor_takes_no_write_until_others_vote",
         "node/cli/force_new_cluster.py",
-        "await_voters=not options.alone",
+        "await_voters=not alone",
         "await_voters=False",
     ),
     Mutant(

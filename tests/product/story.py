@@ -27,7 +27,7 @@ from tests.product.versions import (
     versions_of,
 )
 from tests.product.world import Connectivity, Device, Element, World
-from wraft.keeper import cli
+from wraft import cli
 from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.common.cluster_key import Kind, kind_of
 from wraft.transport.keeper import view_key_of
@@ -174,9 +174,9 @@ class Story:
         if action == "delete":
             self.is_forked = True
             with redirect_stdout(io.StringIO()) as output:
-                cli.main(["list", str(folder)])
+                cli.main(["keeper", "list", str(folder)])
                 for copy in re.findall(r"@\w+", output.getvalue()):
-                    cli.main(["delete", str(folder), copy])
+                    cli.main(["keeper", "delete", str(folder), copy])
             return
         if action == "backup":
             backup.mkdir(exist_ok=True)

@@ -1,21 +1,19 @@
-"""Writes the reference of a command from its argument parser.
+"""Writes the reference of a command from its click declaration.
 
-It replaces the line `<!-- command MODULE:FUNCTION -->` of a page. The function returns the parser.
+It replaces the line `<!-- command NAME -->` of a page.
 The line `<!-- subcommands wraft-node -->` becomes the exit codes and all subcommands for members.
 """
 
-import argparse
-import importlib
 import re
 from collections.abc import Iterator
-from pkgutil import resolve_name
 
+import click
 from sphinx.application import Sphinx
 
-from wraft.cli import COMMANDS
+from wraft.cli import COMMANDS, Lazy
 from wraft.node.cli.subcommand import EXIT_CODES
 
-MARK = re.compile(r"^<!-- command ([\w.]+):(\w+) -->$", re.MULTILINE)
+MARK = re.compile(r"^<!-- command (\w+) -->$", re.MULTILINE)
 SUBCOMMANDS_MARK = "<!-- subcommands wraft-node -->"
 
 
@@ -23,8 +21,7 @@ def write_commands(_app: Sphinx, _page: str, source: list[str]) -> None:
     """Replace the marks in a page."""
 
     def text(mark: re.Match[str]) -> str:
-        make_parser = getattr(importlib.import_module(mark[1]), mark[2])
-        return "\n".join(describe(make_parser()))
+        return "\n".join(describe(COMMANDS[mark[1]].load(), f"wraft {mark[1]}"))
 
     source[0] = MARK.sub(text, source[0])
     if SUBCOMMANDS_MARK in source[0]:
@@ -35,41 +32,25 @@ def describe_subcommands() -> Iterator[str]:
     """Make the Markdown of the subcommands for members."""
     yield from (_escape(EXIT_CODES), "")
     for name, command in COMMANDS.items():
-        if command.function.startswith("node."):
+        if command.reference.startswith("node."):
             yield from (f"## {name}", "")
-            yield from describe(resolve_name(f"wraft.{command.function}").parser(), "###")
+            yield from describe(command.load(), f"wraft {name}", "###")
 
 
-def describe(parser: argparse.ArgumentParser, heading: str = "##") -> Iterator[str]:
-    """Make the Markdown of a parser and its subparsers."""
-    usage = parser.format_usage().removeprefix("usage: ").rstrip()
-    yield from ("```text", re.sub(r"\n {7}", "\n", usage), "```", "")
-    if parser.description:
-        yield from (_escape(parser.description), "")
-    subparsers = {}
-    for action in parser._actions:
-        if isinstance(action, argparse._SubParsersAction):
-            subparsers = action.choices
-        elif action.help != argparse.SUPPRESS and "--help" not in action.option_strings:
-            yield from _describe_argument(parser, action)
-    if parser.epilog:
-        yield from (_escape(parser.epilog), "")
-    for name, subparser in subparsers.items():
-        yield from (f"{heading} {name}", "")
-        yield from describe(subparser, heading + "#")
-
-
-def _describe_argument(parser: argparse.ArgumentParser, action: argparse.Action) -> Iterator[str]:
-    formatter = parser._get_formatter()
-    if action.option_strings:
-        default = formatter._get_default_metavar_for_optional(action)
-        values = formatter._format_args(action, default)
-        name = f"{', '.join(action.option_strings)} {values}".strip()
-    else:
-        default = formatter._get_default_metavar_for_positional(action)
-        name = formatter._format_args(action, default)
-    text = formatter._expand_help(action) if action.help else "see above"
-    yield from (f"`{name}`", f": {_escape(text)}", "")
+def describe(command: click.Command, path: str, heading: str = "##") -> Iterator[str]:
+    """Yield the Markdown for a command and its subcommands. A lazy one gets only its summary."""
+    context = click.Context(command)
+    if not isinstance(command, Lazy):
+        yield from ("```text", " ".join([path, *command.collect_usage_pieces(context)]), "```", "")
+    for paragraph in (command.help or command.short_help or "").split("\n\n"):
+        yield from (_escape(paragraph), "")
+    for parameter in command.params:
+        if isinstance(parameter, click.Option) and (record := parameter.get_help_record(context)):
+            yield from (f"`{record[0]}`", f": {_escape(record[1])}", "")
+    if isinstance(command, click.Group):
+        for name, subcommand in sorted(command.commands.items()):
+            yield from (f"{heading} {name}", "")
+            yield from describe(subcommand, f"{path} {name}", heading + "#")
 
 
 def _escape(text: str) -> str:

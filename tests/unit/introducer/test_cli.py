@@ -20,7 +20,7 @@ from websockets.typing import Origin
 
 from tests.unit.introducer.clients import TIMEOUT
 from tests.unit.introducer.simulated_server import ANN, join
-from wraft.introducer.cli import main
+from wraft.cli import main
 from wraft.introducer.ice_servers import turn_password
 
 pytestmark = pytest.mark.real_clock
@@ -144,7 +144,7 @@ def test_a_used_port_is_exit_code_1(option: str, capsys: pytest.CaptureFixture[s
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
         value = str(port) if option == "--port" else f"127.0.0.1:{port}"
-        assert main(["--port", "0", option, value]) == 1
+        assert main(["introducer", "--port", "0", option, value]) == 1
     error = capsys.readouterr().err
     assert f"port {port} on 127.0.0.1 is already in use. " in error
     assert f"choose another port with {option}" in error

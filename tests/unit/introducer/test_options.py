@@ -2,17 +2,18 @@ import sys
 
 import pytest
 
+from tests.unit.introducer.options import parse
+from wraft.cli import main
 from wraft.introducer import IceServers
-from wraft.introducer.cli import parse
 from wraft.introducer.websocket_server import Settings
 
 
 @pytest.mark.parametrize(
     "options, error",
     [
-        ("--port 65536", "--port: '65536' is not a port from 0 to 65535"),
-        ("--port http", "--port: 'http' is not a port"),
-        ("--origin one.example", "--origin: 'one.example' is not an origin"),
+        ("--port 65536", "'--port': 65536 is not in the range 0<=x<=65535"),
+        ("--port http", "'--port': 'http' is not a valid int"),
+        ("--origin one.example", "'--origin': 'one.example' is not an origin"),
         ("--connections 0", "--connections is 0, but must be int >= 1"),
         ("--turn-url turn:x", "--turn-secret-file is missing"),
         (f"--turn-secret-file {__file__}", "--turn-url is missing"),
@@ -22,16 +23,15 @@ from wraft.introducer.websocket_server import Settings
         ("--token-secret-file nowhere", "--token-secret-file: cannot read the file: No such file"),
         ("--token-secret-file /dev/null", "--token-secret-file: /dev/null is empty"),
         (f"--token-secret-file {sys.executable}", "is not a text file"),
-        ("--trusted-proxy proxy.example", "--trusted-proxy: 'proxy.example' is not an address"),
-        ("--metrics-address 9101", "--metrics-address: '9101' is not an address like"),
+        ("--trusted-proxy proxy.example", "'--trusted-proxy': 'proxy.example' is not an address"),
+        ("--metrics-address 9101", "'--metrics-address': '9101' is not an address like"),
         ("--what", "--what"),
     ],
 )
 def test_a_wrong_option_is_named_and_is_exit_code_2(
     options: str, error: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with pytest.raises(SystemExit, match="2"):
-        parse(options.split())
+    assert main(["introducer", *options.split()]) == 2
     assert error in capsys.readouterr().err
 
 
@@ -51,8 +51,7 @@ def test_a_short_secret_is_refused(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "south")
-    with pytest.raises(SystemExit, match="2"):
-        parse([])
+    assert main(["introducer"]) == 2
     assert "--token-secret must have at least 32 bytes" in capsys.readouterr().err
 
 
@@ -70,10 +69,8 @@ def test_who_may_connect_and_what_operators_see() -> None:
 def test_an_empty_value_does_not_remove_a_protection(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with pytest.raises(SystemExit, match="2"):
-        parse(["--host", ""])
+    assert main(["introducer", "--host", ""]) == 2
     assert "the address is empty" in capsys.readouterr().err
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "")
-    with pytest.raises(SystemExit, match="2"):
-        parse([])
+    assert main(["introducer"]) == 2
     assert "INTRODUCER_TOKEN_SECRET is empty" in capsys.readouterr().err

@@ -8,10 +8,10 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from tests.unit.introducer.options import parse
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
 from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
-from wraft.introducer.cli import parse
 from wraft.introducer.websocket_server import Server
 from wraft.transport.common.cluster_key import Kind, new_key
 from wraft.transport.keeper.frames import Rejection

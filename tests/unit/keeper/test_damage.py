@@ -12,8 +12,8 @@ import pytest
 from tests.unit.keeper.running import keeper, last_refusal, member
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
+from wraft import cli
 from wraft.core.memory import MemoryStorage
-from wraft.keeper import cli
 from wraft.keeper.group_commit import open_database
 from wraft.keeper.sqlite import FILE_NAME
 
@@ -56,7 +56,7 @@ async def test_a_keeper_does_not_silently_lose_its_write_ahead_log(
         damaged.write_bytes(damage(damaged.read_bytes()))
     files = {file: file.read_bytes() for file in killed.iterdir()}
     if (killed / FILE_NAME).exists():
-        assert cli.main(["list", str(killed)]) == 1
+        assert cli.main(["keeper", "list", str(killed)]) == 1
     async with keeper(killed) as server, KeeperClient(server.port) as ann:
         await ann.send(ann.hello())
         assert (await last_refusal(ann)).reason == "unavailable"
@@ -67,7 +67,7 @@ async def test_a_keeper_does_not_silently_lose_its_write_ahead_log(
         return
     with closing(sqlite3.connect(killed / FILE_NAME)) as connection:  # as the guide says
         assert connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
-    assert cli.main(["list", str(killed)]) == 0
+    assert cli.main(["keeper", "list", str(killed)]) == 0
 
 
 async def test_an_unreadable_database_stops_only_the_keeper(
@@ -149,6 +149,6 @@ async def test_a_copy_whose_vote_is_damaged_waits_to_be_deleted(
                 await ann.append(b"milk")
             await other.enter()
             await other.append(b"eggs")
-        assert cli.main(["delete", location, re.findall(r"@\w+", caplog.text)[0]]) == 0
+        assert cli.main(["keeper", "delete", location, re.findall(r"@\w+", caplog.text)[0]]) == 0
         async with KeeperClient(server.port) as ann:
             assert (await ann.ask(ann.hello())).keeper_id is None

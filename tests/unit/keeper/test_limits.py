@@ -13,6 +13,7 @@ from websockets.exceptions import InvalidStatus
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
+from wraft.cli import main
 from wraft.core.types import CONFIGURATION, NOOP, next_generation
 from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.messages import (
@@ -23,7 +24,6 @@ from wraft.core.wire.messages import (
     SnapshotReply,
     VoteReply,
 )
-from wraft.introducer.cli import parse
 from wraft.keeper import group_commit
 from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
 
@@ -260,6 +260,5 @@ async def test_an_address_that_sends_too_much_is_read_more_slowly(tmp_path: Path
 def test_wrong_options_are_refused(
     arguments: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with pytest.raises(SystemExit):
-        parse(arguments)
+    assert main(["introducer", *arguments]) == 2
     assert "--keep" in capsys.readouterr().err.splitlines()[-1]

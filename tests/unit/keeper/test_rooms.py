@@ -12,8 +12,8 @@ from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from wraft import introducer
+from wraft.cli import main
 from wraft.core.wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
-from wraft.introducer.cli import main
 from wraft.introducer.handshake import KEEPER_PATH
 from wraft.introducer.metrics import prometheus_text
 from wraft.transport.keeper import frames
@@ -155,7 +155,7 @@ def test_the_command_says_why_the_keeper_cannot_start(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def error(location: object) -> str:
-        assert main(["--port", "0", "--keep", str(location)]) == 1
+        assert main(["introducer", "--port", "0", "--keep", str(location)]) == 1
         return capsys.readouterr().err
 
     (tmp_path / "keeper.sqlite3").touch()

@@ -129,6 +129,5 @@ async def test_an_operator_lists_and_deletes_copies_while_the_keeper_runs(
 
 
 def test_a_mistyped_folder_gets_no_database(tmp_path: Path) -> None:
-    with pytest.raises(SystemExit):
-        main(["keeper", "list", str(tmp_path)])
+    assert main(["keeper", "list", str(tmp_path)]) == 2
     assert [*tmp_path.iterdir()] == []

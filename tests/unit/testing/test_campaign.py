@@ -61,4 +61,5 @@ def test_a_history_that_is_not_linearizable_fails(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(world, "check_states", add_stale_read)
     with pytest.raises(SimulationFailed, match="linearizability"):
         simulate(1, steps=60)
-    assert main(["1", "--steps", "60"]) == 1
+    with pytest.raises(SystemExit, match="1"):
+        main(["1", "--steps", "60"])

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web.cli import main
+from wraft.cli import main
 
 
 def test_a_failed_build_prints_a_sentence_and_returns_1(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert main(["build", "nothing", "--out", str(tmp_path / "site")]) == 1
+    assert main(["web", "build", "nothing", "--out", str(tmp_path / "site")]) == 1
     output = capsys.readouterr()
     assert output.err.startswith("wraft web: There is no app 'nothing': pass the path")
     assert not (tmp_path / "site").exists()
@@ -36,7 +36,7 @@ def test_a_failed_build_prints_a_sentence_and_returns_1(
 def test_wrong_options_are_refused_before_the_build(
     option: str, value: str, sentence: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert main(["build", "todo", "--out", str(tmp_path / "site"), option, value]) == 1
+    assert main(["web", "build", "todo", "--out", str(tmp_path / "site"), option, value]) == 1
     assert capsys.readouterr().err.startswith(f"wraft web: {sentence}")
     assert not (tmp_path / "site").exists()
 
@@ -47,12 +47,12 @@ def test_missing_packages_of_the_builder_are_named(
     for name in [name for name in sys.modules if name.startswith("wraft.web.builder.")]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "packaging.utils", None)
-    assert main(["build", "todo", "--out", str(tmp_path / "site")]) == 1
+    assert main(["web", "build", "todo", "--out", str(tmp_path / "site")]) == 1
     assert 'pip install -c wraft-packages.txt "wraft-web[dev]"' in capsys.readouterr().err
 
 
 def test_a_folder_without_a_site_is_not_served(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert main(["serve", str(tmp_path)]) == 1
+    assert main(["web", "serve", str(tmp_path)]) == 1
     assert "has no site" in capsys.readouterr().err

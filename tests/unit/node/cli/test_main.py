@@ -4,7 +4,6 @@ import importlib.metadata
 import json
 import subprocess
 import sys
-from contextlib import suppress
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -21,6 +20,7 @@ from wraft.node.errors import ExitCode
         [],
         ["unknown"],
         ["get"],
+        ["put", "k", "--jsno"],
         ["get", "k", "--data", ""],
         ["get", "k", "--timeout", "0"],
         ["get", "k", "--timeout", "soon"],
@@ -37,10 +37,8 @@ from wraft.node.errors import ExitCode
 def test_wrong_usage_has_its_own_exit_code(
     arguments: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with pytest.raises(SystemExit) as stopped:
-        main(arguments)
-    assert stopped.value.code == ExitCode.USAGE
-    assert "usage: wraft" in capsys.readouterr().err
+    assert main(arguments) == ExitCode.USAGE
+    assert "Usage: wraft" in capsys.readouterr().err
 
 
 def test_the_data_directory_comes_from_an_option_or_a_variable(
@@ -52,6 +50,12 @@ def test_the_data_directory_comes_from_an_option_or_a_variable(
     monkeypatch.setenv("WRAFT_DATA", str(tmp_path))
     assert main(["get", "k"]) == ExitCode.NOT_RUNNING
     assert f"{tmp_path} has no member" in capsys.readouterr().err
+
+
+def test_negative_numbers_and_lists_need_no_special_syntax() -> None:
+    put, force = (cli.COMMANDS[name].load() for name in ("put", "force-new-cluster"))
+    assert put.make_context("", ["k", "-1.5", "--json"]).params["value"] == "-1.5"
+    assert force.make_context("", ["--skip", "1", "2", "--yes"]).params["skip"] == (1, 2)
 
 
 def test_with_json_an_error_is_json_on_standard_error(
@@ -66,9 +70,7 @@ def test_with_json_an_error_is_json_on_standard_error(
 
 def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str]) -> None:
     for option in "--help", "--version":
-        with pytest.raises(SystemExit) as stopped:
-            main([option])
-        assert stopped.value.code == 0
+        assert main([option]) == 0
     *lines, version = capsys.readouterr().out.splitlines()
     assert version == importlib.metadata.version("wraft-cli")
     commands = lines[lines.index("everyday:") :]
@@ -79,23 +81,20 @@ def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str])
         "web:",
     ]
     listed = dict(line.split(maxsplit=1) for line in commands if line.startswith(" "))
-    assert listed == {name: command.summary for name, command in cli.COMMANDS.items()}
+    assert listed == {name: command.short_help for name, command in cli.COMMANDS.items()}
 
 
 @pytest.mark.parametrize("name", cli.COMMANDS)
 def test_each_command_has_its_help(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    with pytest.raises(SystemExit) as stopped:
-        main([name, "--help"])
-    assert stopped.value.code == 0
-    assert capsys.readouterr().out.startswith(f"usage: wraft {name}")
+    assert main([name, "--help"]) == 0
+    assert capsys.readouterr().out.startswith(f"Usage: wraft {name}")
 
 
 def test_a_command_names_the_package_that_it_lacks(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setitem(cli.COMMANDS, "fly", cli.Command("wings.cli:main", ""))
-    with pytest.raises(SystemExit):
-        main(["fly"])
+    monkeypatch.setitem(cli.COMMANDS, "fly", cli.Lazy("wings.cli:main", ""))
+    assert main(["fly"]) == 2
     assert "needs the package wraft-wings, which is not installed" in capsys.readouterr().err
 
 
@@ -137,6 +136,7 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"get a --server 127.0.0.1:9 --key https://example.org/todo/?shared%23{KEY}/",
         f"get a --server 127.0.0.1:9 {KEY}",
         f"get a --data {KEY}",
+        f"token {KEY}",
         f"get a --timeout {KEY}",
         f"introducer --token-secret-file {KEY}",
     ],
@@ -144,8 +144,7 @@ KEY = "0123456789abcdef0123456789abcdef"
 def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
     arguments: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with suppress(SystemExit):
-        main(arguments.split())
+    main(arguments.split())
     printed = "".join(capsys.readouterr())
     assert printed
     assert KEY[:16] not in printed

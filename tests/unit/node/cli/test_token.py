@@ -1,6 +1,7 @@
 """Which secret a command uses, and what it says if it gets the wrong one."""
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -70,13 +71,13 @@ def test_no_file_stays_if_no_token_was_made() -> None:
 
 @pytest.mark.parametrize("option", ["--read", "--write"])
 def test_an_empty_prefix_does_not_grant_every_key(
-    option: str, capsys: pytest.CaptureFixture[str]
+    option: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    parse = credentials.token.parser().parse_args
-    with pytest.raises(SystemExit, match="2"):
-        parse(["create", option, ""])
-    assert "the prefix is empty" in capsys.readouterr().err
-    assert vars(parse(["create", f"{option}-all"]))[option[2:]] == [""]
+    monkeypatch.setattr(credentials, "call_member", call := Mock(return_value=TOKEN))
+    assert "the prefix is empty" in wraft("token", "create", option, "").error
+    assert "requires an argument" in wraft("token", "create", option, "--propose").error
+    wraft("token", "create", f"{option}-all", "--data", "data")
+    assert getattr(call.call_args.args[1].rights, option[2:]) == ("",)
 
 
 def test_an_empty_token_does_not_fall_back_to_the_key(monkeypatch: pytest.MonkeyPatch) -> None:

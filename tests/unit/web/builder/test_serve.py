@@ -21,8 +21,8 @@ from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.site import serve_folder
 from wraft import introducer
+from wraft.cli import main
 from wraft.web.builder.serve import IMMUTABLE, REVALIDATE, Site, free_port
-from wraft.web.cli import main
 
 pytestmark = pytest.mark.real_clock
 
@@ -308,8 +308,7 @@ def test_wrong_options_are_refused(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     monkeypatch.chdir(site)
-    with pytest.raises(SystemExit):
-        main(["serve", ".", *options])
+    assert main(["web", "serve", ".", *options]) == 2
     assert message in capsys.readouterr().err
 
 

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from wraft.cli import main
 from wraft.web.builder import BuildError
 from wraft.web.builder.project import read_app
-from wraft.web.cli import check_name, create_app, main
+from wraft.web.cli import check_name, create_app
 
 pytestmark = pytest.mark.slow
 
@@ -69,6 +70,6 @@ def test_a_name_that_would_fail_later_is_refused(name: str, sentence: str) -> No
 
 def test_an_existing_folder_is_not_changed(app: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (app / "README.md").write_text("mine")
-    assert main(["new", str(app)]) == 1
+    assert main(["web", "new", str(app)]) == 1
     assert "already exists: choose another name, or remove it" in capsys.readouterr().err
     assert (app / "README.md").read_text() == "mine"

@@ -1,6 +1,5 @@
 """How a process keeps the data when all windows are closed."""
 
-import argparse
 import shlex
 
 from msgspec.structs import replace
@@ -18,15 +17,13 @@ def test_the_command_is_one_that_wraft_takes() -> None:
     text = keep_command(SETTINGS, KEY, urls)
     variable, *words = shlex.split(text)
     assert variable == f"WRAFT_KEY={KEY}"
-    parser = argparse.ArgumentParser()
-    run.add_arguments(parser)
-    options = parser.parse_args(words[2:])
+    options = run.run.make_context("run", words[2:]).params
     assert words[:2] == ["wraft", "run"]
-    assert options.state == "todo"
-    local, other = options.introducer
+    assert options["state"] == "todo"
+    local, other = options["introducer"]
     assert local == "ws://localhost:8001/v1", "only browsers find the other name"
     assert other == urls[1]
-    assert str(options.data).startswith("todo-")
+    assert str(options["data"]).startswith("todo-")
 
 
 def test_the_command_has_a_token_if_the_introducers_need_one() -> None:

@@ -1,58 +1,81 @@
 """The `wraft` command. To start quickly, it imports only the subcommand that is being run."""
 
-import argparse
 import gc
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from importlib.util import find_spec
 from pkgutil import resolve_name
-from typing import Final, NamedTuple
+from typing import Any, Final
+
+import click
 
 
-class Command(NamedTuple):
-    """A subcommand."""
+class Lazy(click.Command):
+    """Stands in for a subcommand until it is run.
 
-    function: str
-    """"module:name", relative to `wraft`. It takes the other arguments and returns an exit code."""
-    summary: str
+    :param reference: "module:name" of the real command, relative to `wraft`
+    """
+
+    def __init__(self, reference: str, summary: str) -> None:
+        super().__init__(None, short_help=summary)
+        self.reference = reference
+
+    def load(self) -> click.Command:
+        """Import the real command."""
+        command: click.Command = resolve_name(f"wraft.{self.reference}")
+        return command
+
+    def make_context(self, info_name: str | None, *args: Any, **extra: Any) -> click.Context:
+        if os.name == "nt" and info_name in _NOT_ON_WINDOWS:
+            raise click.UsageError(f"`wraft {info_name}` does not run on Windows: use Linux or WSL")
+        package = self.reference.partition(".")[0]
+        if find_spec(f"wraft.{package}") is None:
+            raise click.UsageError(
+                f"`wraft {info_name}` needs the package wraft-{package}, which is not installed"
+            )
+        command = self.load()
+        if not gc.isenabled():  # See `main`.
+            gc.freeze()
+            gc.enable()
+        return command.make_context(info_name, *args, **extra)
 
 
 GROUPS: Final = {
     "everyday": {
-        "status": Command("node.cli.status:status", "show the status of a member and its cluster"),
-        "put": Command("node.cli.values:put", "set a key in the key/value store"),
-        "get": Command("node.cli.values:get", "print the value of a key, or list keys"),
-        "delete": Command("node.cli.values:delete", "delete a key"),
-        "watch": Command("node.cli.values:watch", "print changes to keys as they happen"),
-        "lock": Command("node.cli.lock:run", "run a command while holding a lock"),
-        "propose": Command("node.cli.state:propose", "apply a command to the state"),
-        "state": Command("node.cli.state:state", "print the replicated state as JSON"),
+        "status": Lazy("node.cli.status:status", "show the status of a member and its cluster"),
+        "put": Lazy("node.cli.values:put", "set a key in the key/value store"),
+        "get": Lazy("node.cli.values:get", "print the value of a key, or list keys"),
+        "delete": Lazy("node.cli.values:delete", "delete a key"),
+        "watch": Lazy("node.cli.values:watch", "print changes to keys as they happen"),
+        "lock": Lazy("node.cli.lock:run", "run a command while holding a lock"),
+        "propose": Lazy("node.cli.state:propose", "apply a command to the state"),
+        "state": Lazy("node.cli.state:state", "print the replicated state as JSON"),
     },
     "cluster": {
-        "new": Command("node.cli.credentials:new", "generate a key for a new cluster"),
-        "run": Command("node.cli.run:run", "run a member until SIGTERM or Ctrl-C"),
-        "init": Command("node.cli.admin:init", "initialize a cluster of running members"),
-        "wait": Command("node.cli.status:wait", "wait until all voters are up and in sync"),
-        "members": Command("node.cli.admin:members", "list or change the members"),
-        "token": Command("node.cli.credentials:token", "create, list or revoke client tokens"),
-        "transfer": Command("node.cli.admin:transfer", "make another voter the leader"),
-        "snapshot": Command("node.cli.admin:snapshot", "compact the journal now"),
+        "new": Lazy("node.cli.credentials:new", "generate a key for a new cluster"),
+        "run": Lazy("node.cli.run:run", "run a member until SIGTERM or Ctrl-C"),
+        "init": Lazy("node.cli.admin:init", "initialize a cluster of running members"),
+        "wait": Lazy("node.cli.status:wait", "wait until all voters are up and in sync"),
+        "members": Lazy("node.cli.admin:members", "list or change the members"),
+        "token": Lazy("node.cli.credentials:token", "create, list or revoke client tokens"),
+        "transfer": Lazy("node.cli.admin:transfer", "make another voter the leader"),
+        "snapshot": Lazy("node.cli.admin:snapshot", "compact the journal now"),
     },
     "recovery": {
-        "doctor": Command("node.cli.doctor:doctor", "diagnose problems and suggest fixes"),
-        "backup": Command("node.cli.backup:backup", "back up a running cluster to a file"),
-        "restore": Command("node.cli.backup:restore", "create a new cluster from a backup"),
-        "force-new-cluster": Command(
+        "doctor": Lazy("node.cli.doctor:doctor", "diagnose problems and suggest fixes"),
+        "backup": Lazy("node.cli.backup:backup", "back up a running cluster to a file"),
+        "restore": Lazy("node.cli.backup:restore", "create a new cluster from a backup"),
+        "force-new-cluster": Lazy(
             "node.cli.force_new_cluster:run", "recover from a lost majority or a stuck entry"
         ),
     },
     "web": {
-        "web": Command("web.cli:main", "create, serve and build a browser app"),
-        "introducer": Command(
-            "introducer.cli:main", "run the server through which members find each other"
+        "web": Lazy("web.cli:web", "create, serve and build a browser app"),
+        "introducer": Lazy(
+            "introducer.cli:introducer", "run the server through which members find each other"
         ),
-        "keeper": Command("keeper.cli:main", "list or delete the copies that a keeper stores"),
+        "keeper": Lazy("keeper.cli:keeper", "list or delete the copies that a keeper stores"),
     },
 }
 """All subcommands, under the headings of `--help`."""
@@ -63,54 +86,32 @@ _NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "restore", "introdu
 """These need signals, Unix sockets or Unix users."""
 
 
+class _Root(click.Group):
+    def format_commands(self, _ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        for heading, group in GROUPS.items():
+            with formatter.section(heading):
+                formatter.write_dl([(name, one.short_help or "") for name, one in group.items()])
+
+
+@click.group(cls=_Root, commands=COMMANDS, context_settings={"help_option_names": ["-h", "--help"]})
+@click.version_option(package_name="wraft-cli", message="%(version)s")
+def _root() -> None:
+    """Replicated state for servers and browser windows. See `wraft COMMAND --help` for details."""
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a subcommand, and return its exit code.
+    """Run a subcommand, and return its exit code. A subcommand that returns None has succeeded.
 
     :param arguments: the command line without the program name. Defaults to `sys.argv[1:]`
-    :raises SystemExit: the arguments cannot be parsed, or `--help` was given
     """
-    if arguments is not None:
-        return _find(arguments)(arguments[1:])
-    # Modules are never freed, so the garbage collector can skip them, now and at exit.
-    gc.disable()
-    command = _find(sys.argv[1:])
-    gc.freeze()
-    gc.enable()
-    return command(sys.argv[2:])
-
-
-def _find(arguments: Sequence[str]) -> Callable[[Sequence[str]], int]:
-    """Import the subcommand that the first argument names, or exit with the help or an error."""
-    name = arguments[0] if arguments else ""
-    if name not in COMMANDS:
-        parser = _make_parser()
-        parser.parse_args(arguments[:1])
-        parser.error(f"unknown command {name!r}: see `wraft --help`")
-    if os.name == "nt" and name in _NOT_ON_WINDOWS:
-        _make_parser().error(f"`wraft {name}` does not run on Windows: use Linux, or WSL")
-    function = COMMANDS[name].function
-    package = function.partition(".")[0]
-    if find_spec(f"wraft.{package}") is None:
-        _make_parser().error(
-            f"`wraft {name}` needs the package wraft-{package}, which is not installed"
-        )
-    command: Callable[[Sequence[str]], int] = resolve_name(f"wraft.{function}")
-    return command
-
-
-def _make_parser() -> argparse.ArgumentParser:
-    from importlib.metadata import version  # noqa: PLC0415  a quarter of the time of `wraft get`
-
-    lines = []
-    for heading, group in GROUPS.items():
-        lines += [f"{heading}:", *(f"  {name:19}{one.summary}" for name, one in group.items()), ""]
-    parser = argparse.ArgumentParser(
-        prog="wraft",
-        usage="wraft COMMAND ...",
-        description="Replicated state for servers and browser windows.",
-        epilog="\n".join(lines),
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    parser.add_argument("command", metavar="COMMAND", help="see `wraft COMMAND --help` for details")
-    parser.add_argument("--version", action="version", version=version("wraft-cli"))
-    return parser
+    if arguments is None:
+        arguments = sys.argv[1:]
+        # Modules are never freed, so the garbage collector can skip them, now and at exit.
+        gc.disable()
+    try:
+        return int(_root.main(arguments, "wraft", standalone_mode=False) or 0)
+    except click.ClickException as error:
+        error.show()
+        return error.exit_code
+    except click.Abort:  # Ctrl-C
+        return 130

@@ -1,6 +1,5 @@
 """The `wraft introducer` command. `wraft web serve` reuses its options and its server."""
 
-import argparse
 import asyncio
 import contextlib
 import errno
@@ -9,13 +8,16 @@ import os
 import signal
 import socket
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping
 from functools import partial
 from pathlib import Path
+from typing import Any
 
+import click
 import msgspec
 
 from wraft.cli.open_files import OpenFileReports, raise_file_limit
+from wraft.cli.options import PORT, Command, Decorator, combine, log_level_option, option
 from wraft.introducer.client_address import THIS_MACHINE, parse_network
 from wraft.introducer.clients import BACKLOG
 from wraft.introducer.handshake import (
@@ -48,24 +50,8 @@ class Options(msgspec.Struct, frozen=True):
     settings: Settings
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot start."""
-    options = parse(arguments)
-    status = run("wraft introducer", options, partial(_announce, options))
-    if status == 0:
-        print("The introducer has stopped.")
-    return status
-
-
-def _announce(options: Options, server: Server) -> None:
-    health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
-    print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
-    if options.settings.keeping is not None:
-        print(f"Its keeper is at {server.url.rpartition('/')[0]}{KEEPER_PATH}.")
-
-
 def run(program: str, options: Options, on_started: Callable[[Server], None]) -> int:
-    """Like `main`, for parsed options. Error messages begin with `program`."""
+    """Serve until SIGINT or SIGTERM. If that fails, print an error as `program` and return 1."""
     handler = logging.StreamHandler()
     handler.addFilter(OpenFileReports())
     logging.basicConfig(
@@ -137,7 +123,6 @@ def _explain(error: OSError, options: Options) -> str:
 # --- options -------------------------------------------------------------------------------------
 
 DEFAULT_PORT = 8765
-_MAX_COUNT = 10**15
 
 _LIMITS = {
     "connections": "maximum concurrent connections",
@@ -160,197 +145,61 @@ _OPTION_OF_FIELD = {
 }
 
 
-def parse(arguments: Sequence[str] | None) -> Options:
-    """Parse the command line. Exits with code 2 and a message if it is invalid."""
-    parser = make_parser()
-    return read_options(parser, parser.parse_args(arguments))
-
-
-def read_options(parser: argparse.ArgumentParser, given: argparse.Namespace) -> Options:
-    """Like `parse`, for the result of a parser from `make_parser`."""
-    with_turn = given.turn_url or given.turn_secret_file
+def read_options(given: Mapping[str, Any]) -> Options:
+    """Check the parameters of `introducer` against each other, or raise `click.UsageError`."""
+    with_turn = given["turn_url"] or given["turn_secret_file"]
     try:
         # Each room has a connection, so only that limit needs an option.
         limits = Limits(
-            rooms=max(1, given.connections), **{name: getattr(given, name) for name in _LIMITS}
+            rooms=max(1, given["connections"]), **{name: given[name] for name in _LIMITS}
         )
         ice_servers = IceServers(
-            stun_urls=tuple(given.stun_url),
-            turn_urls=tuple(given.turn_url),
+            stun_urls=given["stun_url"],
+            turn_urls=given["turn_url"],
             turn_secret=_read_secret(given, "turn_secret") if with_turn else "",
         )
         token_secret = _read_secret(given, "token_secret")
         check_secret(token_secret)
-        if given.turn_url and not (token_secret or given.turn_for_anybody):
+        if given["turn_url"] and not (token_secret or given["turn_for_anybody"]):
             raise ValueError(
                 "turn_url would let anyone use your TURN server. Admit only your visitors with"
                 " --token-secret-file, or add --turn-for-anybody"
             )
     except ValueError as error:
         field, space, reason = str(error).partition(" ")
-        option = _OPTION_OF_FIELD.get(field, field).replace("_", "-")
-        parser.error(f"--{option}{space}{reason}")
+        name = _OPTION_OF_FIELD.get(field, field).replace("_", "-")
+        raise click.UsageError(f"--{name}{space}{reason}") from None
     settings = Settings(
         limits=limits,
         ice_servers=ice_servers,
-        origins=None if given.origin is None else frozenset(given.origin),
-        trusted_proxies=tuple(given.trusted_proxy or THIS_MACHINE),
+        origins=frozenset(given["origin"]) or None,
+        trusted_proxies=tuple(map(str, given["trusted_proxy"])) or THIS_MACHINE,
         token_secret=token_secret,
-        metrics_address=given.metrics_address,
-        log_clients=given.log_clients,
-        keeping=_keeping(parser, given),
+        metrics_address=given["metrics_address"],
+        log_clients=given["log_clients"],
+        keeping=_keeping(given),
     )
-    return Options(given.host, given.port, given.log_level, settings)
+    return Options(given["host"], given["port"], given["log_level"], settings)
 
 
-def make_parser() -> argparse.ArgumentParser:
-    """Build the argument parser."""
-    parser = argparse.ArgumentParser(
-        prog="wraft introducer",
-        allow_abbrev=False,
-        description="Run the signalling server through which members find each other.",
-    )
-    parser.add_argument(
-        "--host",
-        type=_host,
-        default="127.0.0.1",
-        help="address to listen on; 0.0.0.0 for all IPv4 addresses (default: %(default)s)",
-    )
-    parser.add_argument(
-        "--port",
-        type=_port,
-        default=DEFAULT_PORT,
-        help="port to listen on; 0 selects a free one (default: %(default)s)",
-    )
-    parser.add_argument(
-        "--log-level",
-        choices=("debug", "info", "warning", "error"),
-        default="info",
-        help="minimum level of log messages on stderr (default: %(default)s)",
-    )
-    parser.add_argument(
-        "--log-clients",
-        action="store_true",
-        help="log the address, member id and room prefix of clients that join or leave",
-    )
-    parser.add_argument(
-        "--metrics-address",
-        type=_address,
-        metavar="HOST:PORT",
-        help="serve /metrics at this address instead of --port, e.g. 127.0.0.1:9101",
-    )
-    _add_admission(parser.add_argument_group("access control"))
-    _add_keeper(parser.add_argument_group("the keeper, which stores encrypted copies of clusters"))
-    _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
-    group = parser.add_argument_group("limits")
-    defaults = Limits()
-    for name, meaning in _LIMITS.items():
-        default = getattr(defaults, name)
-        group.add_argument(
-            f"--{name.replace('_', '-')}",
-            type=type(default),
-            default=default,
-            metavar="N",
-            help=f"{meaning} (default: %(default)s)",
-        )
-    return parser
-
-
-def _add_admission(group: argparse._ArgumentGroup) -> None:
-    group.add_argument(
-        "--origin",
-        action="append",
-        type=_origin,
-        help="allow only pages from this origin, e.g. https://example.org; can be repeated"
-        " (default: all origins)",
-    )
-    group.add_argument(
-        "--token-secret-file",
-        type=Path,
-        metavar="FILE",
-        help="require a token signed with the secret in this file; alternatively, set"
-        " INTRODUCER_TOKEN_SECRET",
-    )
-    group.add_argument(
-        "--trusted-proxy",
-        action="append",
-        type=_network,
-        metavar="NETWORK",
-        help="trust X-Forwarded-For from this reverse proxy, e.g. 192.0.2.1 or 10.0.0.0/8; can be"
-        " repeated (default: this machine)",
-    )
-
-
-def _add_keeper(group: argparse._ArgumentGroup) -> None:
-    group.add_argument(
-        "--keep",
-        metavar="DIR",
-        help="also run a keeper at /keeper/v1, with its database in this directory or at a URL"
-        " such as postgresql://user@host/database",
-    )
-    group.add_argument(
-        "--keep-host",
-        action="append",
-        type=_keeper_host,
-        metavar="NAME[:PORT]",
-        help="the host name at which members reach the keeper, e.g. example.org for port 443; can"
-        " be repeated (default: localhost and --port)",
-    )
-    for name, meaning in _KEEPER_LIMITS.items():
-        group.add_argument(
-            f"--keep-{name.replace('_', '-')}",
-            type=_count,
-            metavar="N",
-            help=f"{meaning} (default: {getattr(Keeping(location=''), name)})",
-        )
-
-
-def _keeping(parser: argparse.ArgumentParser, given: argparse.Namespace) -> Keeping | None:
-    values = {name: getattr(given, f"keep_{name}") for name in _KEEPER_LIMITS}
+def _keeping(given: Mapping[str, Any]) -> Keeping | None:
+    values = {name: given[f"keep_{name}"] for name in _KEEPER_LIMITS}
     values = {name: value for name, value in values.items() if value is not None}
-    if given.keep:
-        return Keeping(location=given.keep, hosts=tuple(given.keep_host or ()), **values)
-    if given.keep is not None or values or given.keep_host:
-        parser.error("the keeper options require --keep with a directory for the database")
+    if given["keep"]:
+        return Keeping(location=given["keep"], hosts=given["keep_host"], **values)
+    if given["keep"] is not None or values or given["keep_host"]:
+        raise click.UsageError(
+            "the keeper options require --keep with a directory for the database"
+        )
     return None
 
 
-def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
-    group.add_argument(
-        "--stun-url",
-        action="append",
-        default=[],
-        metavar="URL",
-        help="a STUN server, e.g. stun:stun.example.org:3478; can be repeated",
-    )
-    group.add_argument(
-        "--turn-url",
-        action="append",
-        default=[],
-        metavar="URL",
-        help="a TURN server, e.g. turn:turn.example.org:3478; can be repeated",
-    )
-    group.add_argument(
-        "--turn-for-anybody",
-        action="store_true",
-        help="issue TURN credentials to all clients; without this, --turn-url requires"
-        " --token-secret-file",
-    )
-    group.add_argument(
-        "--turn-secret-file",
-        type=Path,
-        metavar="FILE",
-        help="a file with the TURN server's static-auth-secret; alternatively, set"
-        " INTRODUCER_TURN_SECRET",
-    )
-
-
-def _read_secret(given: argparse.Namespace, name: str) -> str:
+def _read_secret(given: Mapping[str, Any], name: str) -> str:
     """Return the secret in the file that an option names, or in the environment, or "".
 
     :raises ValueError: the file cannot be read, or has no secret.
     """
-    file: Path | None = getattr(given, f"{name}_file")
+    file: Path | None = given[f"{name}_file"]
     if file is None:
         variable = f"INTRODUCER_{name.upper()}"
         if os.environ.get(variable) == "":  # that would switch off what it protects
@@ -368,50 +217,85 @@ def _read_secret(given: argparse.Namespace, name: str) -> str:
     return secret
 
 
-def _count(text: str) -> int:
-    if not text.isdecimal() or int(text) > _MAX_COUNT:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {_MAX_COUNT}")
-    return int(text)
-
-
-def _port(text: str) -> int:
-    if not text.isdecimal() or int(text) > 65535:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a port from 0 to 65535")
-    return int(text)
-
-
 def _address(text: str) -> tuple[str, int]:
     host, colon, port = text.rpartition(":")
     if not colon or not host:
-        raise argparse.ArgumentTypeError(f"{text!r} is not an address like 127.0.0.1:9101")
-    return host.strip("[]"), _port(port)
+        raise ValueError(f"{text!r} is not an address like 127.0.0.1:9101")
+    return host.strip("[]"), PORT.convert(port, None, None)
 
 
 def _host(text: str) -> str:
     if not text:  # The system would listen on all interfaces.
-        raise argparse.ArgumentTypeError("the address is empty: use 0.0.0.0 for all interfaces")
+        raise ValueError("the address is empty: use 0.0.0.0 for all interfaces")
     return text.strip("[]")  # an IPv6 address, written as in a URL
 
 
-def _network(text: str) -> str:
-    try:
-        return str(parse_network(text))
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error)) from None
+def _limit_option(name: str) -> Decorator:
+    return option(f"--{name.replace('_', '-')} N", _LIMITS[name], default=getattr(Limits(), name))
 
 
-def _keeper_host(text: str) -> str:
-    try:
-        return parse_keeper_host(text)
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error)) from None
+def _keeper_limit_option(name: str) -> Decorator:
+    text = f"{_KEEPER_LIMITS[name]} (default: {getattr(Keeping(location=''), name)})"
+    return option(f"--keep-{name.replace('_', '-')} N", text, type=click.IntRange(0, 10**15))
 
 
-def _origin(text: str) -> str:
-    try:
-        return parse_origin(text)
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error)) from None
+@click.command(cls=Command)
+@option("--host HOST", "where to listen; 0.0.0.0 for all of IPv4", type=_host, default="127.0.0.1")
+@option("--port PORT", "port to listen on; 0 selects a free one", type=PORT, default=DEFAULT_PORT)
+@log_level_option
+@option("--log-clients", "log the address, member id and room prefix of clients that join or leave")
+@option("--metrics-address HOST:PORT", "serve /metrics here instead of at --port", type=_address)
+@option(
+    "--origin ORIGIN",
+    "allow only pages from this origin, e.g. https://example.org; can be repeated (default: all)",
+    type=parse_origin,
+    multiple=True,
+)
+@option(
+    "--token-secret-file FILE",
+    "require a token signed with the secret in this file, or in INTRODUCER_TOKEN_SECRET",
+    type=Path,
+)
+@option(
+    "--trusted-proxy NETWORK",
+    "trust X-Forwarded-For from this reverse proxy, e.g. 192.0.2.1 or 10.0.0.0/8; can be"
+    " repeated (default: this machine)",
+    type=parse_network,
+    multiple=True,
+)
+@option(
+    "--keep DIR",
+    "also run a keeper at /keeper/v1, which stores encrypted copies of clusters in this directory"
+    " or at a URL such as postgresql://user@host/database",
+)
+@option(
+    "--keep-host NAME[:PORT]",
+    "the host name at which members reach the keeper, e.g. example.org for port 443; can"
+    " be repeated (default: localhost and --port)",
+    type=parse_keeper_host,
+    multiple=True,
+)
+@combine(*map(_keeper_limit_option, _KEEPER_LIMITS))
+@option("--stun-url URL", "a STUN server, e.g. stun:example.org:3478; repeatable", multiple=True)
+@option("--turn-url URL", "a TURN server, e.g. turn:example.org:3478; repeatable", multiple=True)
+@option("--turn-for-anybody", "issue TURN credentials to all clients, without --token-secret-file")
+@option(
+    "--turn-secret-file FILE",
+    "a file with the TURN server's static-auth-secret; alternatively, set INTRODUCER_TURN_SECRET",
+    type=Path,
+)
+@combine(*map(_limit_option, _LIMITS))
+def introducer(**given: Any) -> int:
+    """Run the signalling server through which members find each other."""
+    options = read_options(given)
+    status = run("wraft introducer", options, partial(_announce, options))
+    if status == 0:
+        print("The introducer has stopped.")
+    return status
 
 
-# --- open files: each connection needs one -------------------------------------------------------
+def _announce(options: Options, server: Server) -> None:
+    health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
+    print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
+    if options.settings.keeping is not None:
+        print(f"Its keeper is at {server.url.rpartition('/')[0]}{KEEPER_PATH}.")

@@ -1,10 +1,11 @@
 """The `wraft keeper` command. It opens the database directly, and works while the keeper runs."""
 
-import argparse
 import sys
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
+
+import click
 
 from wraft.keeper.copies import COPY_BYTES, Limits, Transaction, choose_part
 from wraft.keeper.database import Database, DatabaseError
@@ -13,48 +14,43 @@ from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.keeper.frames import keeper_id_of
 
 
-def main(arguments: Sequence[str] | None = None) -> int:
-    """List or delete copies. Return 0, or 1 if the database fails or lacks a copy."""
-    given = _make_parser().parse_args(arguments)
-    try:
-        with closing(open_database(given.location)) as database:
-            return _list(database) if given.command == "list" else _delete(database, given.ids)
-    except DatabaseError as error:
-        print(f"wraft keeper: cannot use the database: {error}", file=sys.stderr)
-        return 1
+class _Group(click.Group):
+    def invoke(self, ctx: click.Context) -> object:
+        try:
+            return super().invoke(ctx)
+        except DatabaseError as error:
+            print(f"wraft keeper: cannot use the database: {error}", file=sys.stderr)
+            return 1
 
 
-def _make_parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(
-        prog="wraft keeper",
-        description="List or delete the copies that a keeper stores, even while it is running.",
-    )
-    commands = parser.add_subparsers(dest="command", required=True)
-    listing = commands.add_parser("list", help="list the copies, largest first")
-    deleting = commands.add_parser("delete", help="delete copies permanently")
-    for command in listing, deleting:
-        command.add_argument("location", type=_location, metavar="DIR", help="the value of --keep")
-    deleting.add_argument("ids", nargs="+", metavar="ID", help="an id printed by `list`")
-    return parser
+keeper = _Group(help="List or delete the copies that a keeper stores, even while it is running.")
 
 
-def _location(text: str) -> str:
-    if "://" not in text and not (Path(text) / FILE_NAME).is_file():
-        raise argparse.ArgumentTypeError(f"{text} has no {FILE_NAME}: pass the value of --keep")
-    return text
+def _open(location: str) -> Database:
+    if "://" not in location and not (Path(location) / FILE_NAME).is_file():
+        raise click.UsageError(f"{location} has no {FILE_NAME}: pass the value of --keep")
+    return click.get_current_context().with_resource(closing(open_database(location)))
 
 
-def _list(database: Database) -> int:
+@keeper.command("list")
+@click.argument("location", metavar="DIR")
+def list_copies(location: str) -> None:
+    """List the copies, largest first. DIR is the value of --keep."""
+    database = _open(location)
     print(f"{'ID':33} {'STORED':>12} {'COUNTED':>12} {'DAYS UNUSED':>12}")
     for secret, stored, allowance, days in database.execute(
         "SELECT proof, used + incoming, allowance, (SELECT COUNT(*) FROM keeper_days) - day"
         " FROM keeper_copies ORDER BY 2 DESC"
     ):
         print(f"{keeper_id_of(secret)} {stored:12} {COPY_BYTES + 2 * allowance:12} {days:12}")
-    return 0
 
 
-def _delete(database: Database, ids: Sequence[str]) -> int:
+@keeper.command()
+@click.argument("location", metavar="DIR")
+@click.argument("ids", metavar="ID...", nargs=-1, required=True)
+def delete(location: str, ids: Sequence[str]) -> int:
+    """Delete copies permanently. DIR is the value of --keep, and `list` prints the ids."""
+    database = _open(location)
     rows = database.execute("SELECT proof, room FROM keeper_copies")
     rooms = {keeper_id_of(secret): room for secret, room in rows}
     if unknown := [one for one in ids if one not in rooms]:

@@ -5,7 +5,6 @@ The file consists of `_HEADER`, the SHA-256 of the rest, and a `BackupFile` in M
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 import logging
 import os
@@ -14,68 +13,63 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
+import click
 import msgspec
 
+from wraft.cli.options import option
 from wraft.core import MsgpackDecoder
 from wraft.core.journal.forced_recovery import restore_backup
 from wraft.node.cli.force_new_cluster import (
     AWAITS_VOTERS,
     REPLACE_COPIES_FIRST,
     StoppedMember,
-    add_alone_option,
+    alone_option,
 )
 from wraft.node.cli.subcommand import (
-    InvalidArgument,
-    add_data_option,
-    add_json_option,
-    add_request_options,
+    Options,
+    Subcommand,
     data_directory,
+    data_option,
     find_member,
-    subcommand,
+    json_option,
+    member_name,
+    request_options,
     write_result,
 )
 from wraft.node.client.command_connection import call_member
 from wraft.node.data_directory import DataDirectory, Identity, default_name, write_file
-from wraft.node.errors import DataDirectoryRefused, ExitCode, NodeError
+from wraft.node.errors import DataDirectoryRefused, NodeError
 from wraft.node.member.requests import BackupFile, TakeBackup
 from wraft.node.service.control_socket import describe_user
-from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
+from wraft.transport.common import new_member_id
 
 _HEADER: Final = b"wraft backup 1\n"
 
 
-def _add_backup_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("file", type=Path, metavar="FILE", help="a new file, readable only by you")
-    add_request_options(parser)
-
-
-def _add_restore_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("file", type=Path, metavar="FILE", help="a file written by `wraft backup`")
-    parser.add_argument("--name", help="the new member's name, as for `wraft run`")
-    add_data_option(parser)
-    add_alone_option(parser)
-    add_json_option(parser)
-
-
-@subcommand("backup", _add_backup_arguments, writes=True)
-def backup(options: argparse.Namespace) -> ExitCode:
-    """Save every write that was acknowledged before this command."""
-    with write_file(options.file, NodeError) as file:
+@click.command(cls=Subcommand, writes=True)
+@click.argument("file", type=Path)
+@request_options()
+def backup(options: Options, file: Path) -> None:
+    """Save every acknowledged write to a new FILE, readable only by you."""
+    with write_file(file, NodeError) as stream:
         saved = call_member(find_member(options), TakeBackup(options.timeout))
         body = msgspec.msgpack.encode(saved)
-        file.writelines((_HEADER, sha256(body).digest(), body))
-    text = f"Saved the cluster {saved.cluster} to {options.file}."
-    return write_result(options, text, cluster=saved.cluster, created=saved.created)
+        stream.writelines((_HEADER, sha256(body).digest(), body))
+    text = f"Saved the cluster {saved.cluster} to {file}."
+    write_result(options, text, cluster=saved.cluster, created=saved.created)
 
 
-@subcommand("restore", _add_restore_arguments, writes=True)
-def restore(options: argparse.Namespace) -> ExitCode:
-    """Create the data directory of a new cluster's first member."""
+@click.command(cls=Subcommand, writes=True)
+@click.argument("file", type=Path)
+@option("--name NAME", "the new member's name, as for `wraft run`", type=member_name)
+@data_option
+@alone_option
+@json_option
+def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> None:
+    """Create a new cluster's first member from a FILE that `wraft backup` has written."""
     path = data_directory(options)
-    if options.name is not None and not is_member_name(options.name):
-        raise InvalidArgument(f"--name {options.name!r} is invalid: a name has {NAME_DESCRIPTION}")
-    saved = _read(options.file)
-    node_id = new_member_id(options.name or default_name(path))
+    saved = _read(file)
+    node_id = new_member_id(name or default_name(path))
     identity = Identity(node_id=node_id, cluster_name="restored", state=saved.state)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
     with closing(DataDirectory.open(path, create=True)) as directory:
@@ -89,7 +83,7 @@ def restore(options: argparse.Namespace) -> ExitCode:
                 saved.data,
                 storage,
                 node_id,
-                await_voters=not options.alone,
+                await_voters=not alone,
                 by=f"{by} with restore",
             )
         )
@@ -100,7 +94,7 @@ def restore(options: argparse.Namespace) -> ExitCode:
         f"{REPLACE_COPIES_FIRST}"
     )
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
-    return write_result(options, text, member=node_id, state=saved.state, created=saved.created)
+    write_result(options, text, member=node_id, state=saved.state, created=saved.created)
 
 
 def _read(path: Path) -> BackupFile:

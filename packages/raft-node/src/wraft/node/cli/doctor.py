@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 import os
 import socket
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 from urllib.parse import urljoin
 
+import click
 import msgspec
 
 from wraft.core import InvalidConfig
-from wraft.node.cli import run as run_command
-from wraft.node.cli.run import read_network
+from wraft.node.cli.run import read_network, run
 from wraft.node.cli.subcommand import (
     DATA_VARIABLE,
     KEY_VARIABLE,
+    Options,
+    Subcommand,
     cluster_keys,
-    subcommand,
     write_json,
     write_line,
 )
@@ -47,21 +48,16 @@ from wraft.transport.keeper import KeeperInfo, is_keeper_address
 from wraft.transport.webrtc.signalling import address_with_token, public_address
 
 
-def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `run`, so that `doctor` can replace `run` in a member's command line."""
-    run_command.add_arguments(parser)
-    parser.epilog = (
-        "For a running member, pass only --data. For a stopped one, use its usual command line "
-        "with `doctor` instead of `run`. With only --introducer, it checks each step of connecting "
-        "to a browser and reports the first one that fails."
-    )
+@click.command(cls=Subcommand, params=run.params)
+def doctor(options: Options, **given: Any) -> ExitCode:
+    """Diagnose problems and suggest fixes.
 
-
-@subcommand("doctor", add_arguments)
-def doctor(options: argparse.Namespace) -> ExitCode:
-    """Print the findings. Return `FAILED` if any of them needs attention."""
+    For a running member, pass only --data. For a stopped one, use its usual command line with
+    `doctor` instead of `run`. With only --introducer, it checks each step of connecting to a
+    browser and reports the first one that fails.
+    """
     findings: list[Finding] = []
-    for finding in _examine(options):
+    for finding in _examine(options, given):
         if not options.json:
             write_line(_heading(finding, findings) + _format(finding))
         findings.append(finding)
@@ -74,10 +70,10 @@ def doctor(options: argparse.Namespace) -> ExitCode:
     return ExitCode.FAILED if problems else ExitCode.DONE
 
 
-def _examine(options: argparse.Namespace) -> Iterator[Finding]:
+def _examine(options: Options, given: Mapping[str, Any]) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
-    if data is None and options.introducer is not None and not _given_keys(options):
-        network = read_network(options)
+    if data is None and given["introducer"] and not _given_keys(options):
+        network = read_network(options, given)
         return _examine_introducers(network, _site_keepers(network))
     directory = Path(data or ".")
     if index := unfinished_entry(directory):
@@ -85,11 +81,11 @@ def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     if _is_running(directory):
         return examine_running(directory)
     return _examine_stopped(
-        directory, _given_keys(options), read_network(options, may_be_empty=True)
+        directory, _given_keys(options), read_network(options, given, may_be_empty=True)
     )
 
 
-def _given_keys(options: argparse.Namespace) -> tuple[str, ...]:
+def _given_keys(options: Options) -> tuple[str, ...]:
     has_key = options.key_file is not None or os.environ.get(KEY_VARIABLE)
     return cluster_keys(options.key_file) if has_key else ()
 

@@ -7,7 +7,6 @@ lacks.
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 import logging
 import os
@@ -20,8 +19,10 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Final, NamedTuple
 
+import click
 import msgspec
 
+from wraft.cli.options import option
 from wraft.core import MsgpackDecoder, OperationRefused, is_keeper
 from wraft.core.journal.forced_recovery import (
     Survivor,
@@ -32,15 +33,17 @@ from wraft.core.journal.forced_recovery import (
 )
 from wraft.node.cli.subcommand import (
     InvalidArgument,
-    add_data_option,
-    add_json_option,
+    Options,
+    Subcommand,
     data_directory,
-    subcommand,
+    data_option,
+    json_option,
     write_json,
     write_line,
+    write_notice,
 )
 from wraft.node.data_directory import APPLYING, DataDirectory, Identity
-from wraft.node.errors import DataDirectoryRefused, ExitCode
+from wraft.node.errors import DataDirectoryRefused
 from wraft.node.service.control_socket import describe_user
 from wraft.storage.sqlite import SqliteStorage
 
@@ -54,94 +57,75 @@ _SHOWN_COMMANDS: Final = 20
 _SHOWN_CHARACTERS: Final = 200
 
 
-def _add_arguments(parser: argparse.ArgumentParser) -> None:
-    add_data_option(parser)
-    add_json_option(parser)
-    add_alone_option(parser)
-    parser.add_argument(
-        "--skip",
-        nargs="+",
-        type=int,
-        default=[],
-        metavar="ENTRY",
-        help="skip entries that no member can apply, as reported by `wraft status`",
-    )
-    parser.add_argument(
-        "--survivor",
-        metavar="TOKEN",
-        help="set this member's data aside in favour of the member on which you ran --skip, which "
-        "printed TOKEN",
-    )
-    parser.add_argument(
-        "--yes",
-        action="store_true",
-        help="do not ask for confirmation. The other members must never be restarted with their "
-        "old data",
-    )
+alone_option: Final = option(
+    "--alone",
+    "accept writes before other voters have joined. Until then, each write is on only one disk",
+)
 
 
-def add_alone_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--alone`."""
-    parser.add_argument(
-        "--alone",
-        action="store_true",
-        help="accept writes before other voters have joined. Until they join, each write is stored "
-        "on only one disk",
-    )
-
-
-@subcommand("force-new-cluster", _add_arguments, writes=True)
-def run(options: argparse.Namespace) -> ExitCode:
-    """Describe the survivor, ask for confirmation, and make it the only voter."""
+@click.command(cls=Subcommand, writes=True)
+@data_option
+@json_option
+@alone_option
+@option("--skip ENTRY ...", "skip entries that no member can apply: see `wraft status`", type=int)
+@option(
+    "--survivor TOKEN",
+    "set this member's data aside in favour of the member on which --skip printed TOKEN",
+    "token",
+)
+@option("--yes", "do not ask for confirmation. Never restart the other members with their old data")
+def run(
+    options: Options, skip: Sequence[int], token: str | None, *, alone: bool, yes: bool
+) -> None:
+    """Recover from a lost majority or a stuck entry, by making a stopped member the only voter."""
     with stopped_member(data_directory(options)) as member:
-        if options.survivor is not None:
-            _set_aside_for(options.survivor, member, options.skip)
-            return ExitCode.DONE
+        if token is not None:
+            _set_aside_for(token, member, skip)
+            return
         node_id = member.identity.node_id
-        survivor = asyncio.run(survey(member.storage(), node_id, skip=options.skip))
+        survivor = asyncio.run(survey(member.storage(), node_id, skip=skip))
         end = asyncio.run(log_end(member.storage(), node_id))
-        tell(_describe_skipping(survivor) if options.skip else _describe_loss(survivor))
-        if not options.yes:
+        write_notice(_describe_skipping(survivor) if skip else _describe_loss(survivor))
+        if not yes:
             _confirm()
         numbers = " ".join(map(str, survivor.skipped))
-        command = f"force-new-cluster --skip {numbers}" if options.skip else "force-new-cluster"
+        command = f"force-new-cluster --skip {numbers}" if skip else "force-new-cluster"
         recovery = asyncio.run(
             force_new_cluster(
                 member.storage(),
                 node_id,
                 others_are_lost=True,
-                skip=options.skip,
-                await_voters=not options.alone,
+                skip=skip,
+                await_voters=not alone,
                 by=f"{describe_user(os.getuid())} with {command}",
             )
         )
-        if options.skip:
+        if skip:
             (member.directory.path / APPLYING).unlink(missing_ok=True)
-            token = _survivor_token(survivor.cluster, options.skip, node_id, end)
-            (tell if options.json else write_line)(
+            token = _survivor_token(survivor.cluster, skip, node_id, end)
+            (write_notice if options.json else write_line)(
                 f"SKIPPED: entry {numbers}. Run this on each other member. It checks that no write "
                 f"is lost.\n  wraft {command} --survivor {token} --data DIRECTORY"
             )
     if options.json:
         write_json(recovery)
-    tell(
+    write_notice(
         f"NEW CLUSTER: member {recovery.node_id} is the only voter of generation "
         f"{recovery.generation}. It has {recovery.last_index} entries. "
         f"{recovery.not_known_committed} of them were not known to be committed, but are committed "
         "now."
     )
-    if options.skip:
-        tell("Start all members as before, once the others have run the command above.")
+    if skip:
+        write_notice("Start all members as before, once the others have run the command above.")
     else:
-        tell(
+        write_notice(
             f"Start it with: wraft run --data {member.directory.path} ... Start new members in "
             "new directories."
         )
     if recovery.awaits_voters:
-        tell(AWAITS_VOTERS)
+        write_notice(AWAITS_VOTERS)
     if any(map(is_keeper, recovery.gone)):
-        tell(REPLACE_COPIES_FIRST)
-    return ExitCode.DONE
+        write_notice(REPLACE_COPIES_FIRST)
 
 
 class StoppedMember(NamedTuple):
@@ -192,15 +176,9 @@ def _confirm() -> None:
     """:raises InvalidArgument: the operator has not confirmed"""
     if not sys.stdin.isatty():
         raise InvalidArgument("nothing was changed: pass --yes, or run this command in a terminal")
-    tell('Type "force" to continue:')
+    write_notice('Type "force" to continue:')
     if sys.stdin.readline().strip() != "force":
         raise InvalidArgument("nothing was changed")
-
-
-def tell(text: str) -> None:
-    """Write a line to standard error and flush it."""
-    sys.stderr.write(f"{text}\n")
-    sys.stderr.flush()
 
 
 # --- skipping entries -----------------------------------------------------------------------------

@@ -2,19 +2,27 @@
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 import os
 import signal
 import subprocess
-import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import IO, Final, cast
 
+import click
+
+from wraft.cli.options import option
 from wraft.coordination import Cluster, Lock, LockLost
 from wraft.core import NoLeader, OutcomeUnknown
-from wraft.node.cli.subcommand import add_request_options, make_client, seconds, subcommand
+from wraft.node.cli.subcommand import (
+    Options,
+    Subcommand,
+    make_client,
+    request_options,
+    seconds,
+    write_notice,
+)
 from wraft.node.errors import ExitCode, RequestFailed
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
@@ -28,51 +36,42 @@ _WATCHDOG: Final = 'read -r target || exit; read -r _; kill -s KILL -- "$target"
 """Reads a process id, and kills that process when standard input is closed."""
 
 
-def _add_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("name", help="the name of the lock")
-    parser.add_argument(
-        "command_line",
-        nargs="+",
-        metavar="COMMAND",
-        help="the command and its arguments, after --. It receives the fencing token, which "
-        f"increases with each holder of the lock, in {TOKEN_VARIABLE}",
-    )
-    parser.add_argument(
-        "--wait",
-        type=lambda text: 0.0 if text == "0" else seconds(text),
-        metavar="SECONDS",
-        help="how long to wait for the lock; with 0, run the command only if the lock is free "
-        "(default: forever)",
-    )
-    parser.add_argument(
-        "--ttl",
-        type=seconds,
-        default=15.0,
-        metavar="SECONDS",
-        help="if this machine is cut off, the lock expires after this time. The command gets "
-        "SIGTERM at 75%% of it and SIGKILL at 95%% (default: %(default)g)",
-    )
-    add_request_options(parser)
-    parser.epilog = (
-        "To run a cron job on only one of several machines, use `wraft lock backup --data DIR "
-        "--wait 0 -- sh -c './backup.sh; sleep 60'`. The other machines exit with code 20. The "
-        "`sleep` stops a machine whose clock is behind from running a short job again. Without a "
-        "terminal, signals go to the command's whole process group; note that `setsid`, and "
-        "`timeout` without --foreground, leave that group. If `wraft lock` is killed, so is the "
-        "command. If it or its machine is paused, or its client token is revoked, the command can "
-        f"overlap with the next holder. To be safe, pass {TOKEN_VARIABLE} to the protected "
-        "resource and have it reject older tokens."
-    )
+@click.command(cls=Subcommand)
+@click.argument("name")
+@click.argument("command", nargs=-1, required=True)
+@option(
+    "--wait SECONDS",
+    "how long to wait for the lock; with 0, run the command only if it is free (default: forever)",
+    type=lambda text: 0.0 if text == "0" else seconds(text),
+)
+@option(
+    "--ttl SECONDS",
+    "if this machine is cut off, the lock expires after this time. The command gets "
+    "SIGTERM at 75% of it and SIGKILL at 95%",
+    type=seconds,
+    default=15.0,
+)
+@request_options()
+def run(options: Options, name: str, command: Sequence[str], wait: float | None, ttl: float) -> int:
+    """Run COMMAND while holding the lock NAME. Write -- before the command.
+
+    It receives the fencing token, which increases with each holder, in WRAFT_LOCK_TOKEN.
+
+    To run a cron job on only one of several machines, use `wraft lock backup --data DIR --wait 0 --
+    sh -c './backup.sh; sleep 60'`. The other machines exit with code 20. The `sleep` stops a
+    machine whose clock is behind from running a short job again.
+
+    Without a terminal, signals go to the command's whole process group; note that `setsid`, and
+    `timeout` without --foreground, leave that group. If `wraft lock` is killed, so is the command.
+    If it or its machine is paused, or its client token is revoked, the command can overlap with the
+    next holder. To be safe, pass WRAFT_LOCK_TOKEN to the protected resource and have it reject
+    older tokens.
+    """
+    name.encode()  # Reject invalid UTF-8 before taking out a lease.
+    return asyncio.run(_until_terminated(_run_with_lock(options, name, command, wait, ttl)))
 
 
-@subcommand("lock", _add_arguments)
-def run(options: argparse.Namespace) -> int:
-    """Run the command, and return its exit code."""
-    options.name.encode()  # Reject invalid UTF-8 before taking out a lease.
-    return asyncio.run(_run(options))
-
-
-async def _run(options: argparse.Namespace) -> int:
+async def _until_terminated(work: Awaitable[int]) -> int:
     task = asyncio.current_task()
     is_terminated = False
 
@@ -85,36 +84,38 @@ async def _run(options: argparse.Namespace) -> int:
     # Cancel on SIGTERM, so that a waiting program gives up its place in the queue.
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminate)
     try:
-        return await _run_with_lock(options)
+        return await work
     except asyncio.CancelledError:
         if not is_terminated:
             raise
         return 128 + signal.SIGTERM
 
 
-async def _run_with_lock(options: argparse.Namespace) -> int:
+async def _run_with_lock(
+    options: Options, name: str, command: Sequence[str], wait: float | None, ttl: float
+) -> int:
     async with make_client(options) as client:
-        cluster = Cluster(client, ttl=options.ttl)
+        cluster = Cluster(client, ttl=ttl)
 
         async def run_with(wait: float | None) -> int:
-            lock = cluster.lock(options.name, wait=wait != 0)
+            lock = cluster.lock(name, wait=wait != 0)
             async with asyncio.timeout(wait or None) as limit, lock:
                 limit.reschedule(None)
-                return await _run_command(lock, options.command_line, options.ttl)
+                return await _run_command(lock, command, ttl)
 
         try:
-            if options.wait:  # An election that outlasts the wait must not look like a holder.
+            if wait:  # An election that outlasts the wait must not look like a holder.
                 with suppress(TimeoutError):
                     return await run_with(0)
-            return await run_with(options.wait)
+            return await run_with(wait)
         except TimeoutError:
-            owners = ", ".join(holder.owner for holder in await cluster.holders(options.name))
-            message = f"the lock {options.name} is held by {owners or 'others'}"
+            owners = ", ".join(holder.owner for holder in await cluster.holders(name))
+            message = f"the lock {name} is held by {owners or 'others'}"
             raise RequestFailed(ExitCode.LOCK_HELD, "LockHeld", message) from None
         except OutcomeUnknown as error:  # Only from the claim, which is abandoned.
             raise NoLeader("no majority has answered, so the command was not run") from error
         except LockLost as error:
-            _print_error(str(error))
+            write_notice(f"wraft: {error}")
             return ExitCode.LOCK_LOST
 
 
@@ -151,7 +152,7 @@ async def _run_command(lock: Lock, command: Sequence[str], ttl: float) -> int:  
                 process_group=0 if has_group else None,
             )
         except OSError as error:
-            _print_error(f"{command[0]}: {error.strerror}")
+            write_notice(f"wraft: {command[0]}: {error.strerror}")
             return 127 if isinstance(error, FileNotFoundError) else 126
 
         for number in _FORWARDED:
@@ -213,8 +214,3 @@ def _watchdog(*, has_group: bool) -> Iterator[Callable[[], object]]:
             yield lambda: os.write(pipe, b"%d\n" % (-os.getpid() if has_group else os.getpid()))
         finally:
             watchdog.kill()
-
-
-def _print_error(message: str) -> None:
-    sys.stderr.write(f"wraft: {message}\n")
-    sys.stderr.flush()

@@ -2,56 +2,46 @@
 
 from __future__ import annotations
 
-import argparse
 import sys
 
+import click
 import msgspec
 
 from wraft.node.cli.subcommand import (
     InvalidArgument,
-    add_local_option,
-    add_request_options,
+    Options,
+    Subcommand,
     find_member,
-    subcommand,
+    local_option,
+    request_options,
     write_json,
 )
 from wraft.node.client.command_connection import call_member
-from wraft.node.errors import ExitCode
 from wraft.node.member.requests import GetState, Propose
 from wraft.transport.common.decoding import JsonDecoder
 
 
-def _add_propose_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument(
-        "command_json",
-        metavar="JSON",
-        help='a command of the state, like {"type": "add", "id": "...", "title": "..."}; - reads '
-        "it from standard input",
-    )
-    add_request_options(parser)
+@click.command(cls=Subcommand, writes=True)
+@click.argument("command_json", metavar="JSON")
+@request_options()
+def propose(options: Options, command_json: str) -> None:
+    """Apply a command to the state, and print its result.
 
-
-def _add_state_arguments(parser: argparse.ArgumentParser) -> None:
-    add_local_option(parser)
-    add_request_options(parser)
-
-
-@subcommand("propose", _add_propose_arguments, writes=True)
-def propose(options: argparse.Namespace) -> ExitCode:
-    """Replicate a command, and print what the state's `apply` returned."""
-    text = sys.stdin.read() if options.command_json == "-" else options.command_json
+    JSON is a command such as {"type": "add", "id": "...", "title": "..."}, or - for standard input.
+    """
+    text = sys.stdin.read() if command_json == "-" else command_json
     try:
         command = bytes(JsonDecoder(msgspec.Raw).decode(text))
     except msgspec.DecodeError as error:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
     result = call_member(find_member(options), Propose(command, options.timeout))
     write_json(result)
-    return ExitCode.DONE
 
 
-@subcommand("state", _add_state_arguments)
-def state(options: argparse.Namespace) -> ExitCode:
-    """Print the replicated state."""
-    replicated = call_member(find_member(options), GetState(options.timeout, options.local))
+@click.command(cls=Subcommand)
+@local_option
+@request_options()
+def state(options: Options, *, local: bool) -> None:
+    """Print the replicated state as JSON."""
+    replicated = call_member(find_member(options), GetState(options.timeout, local))
     write_json(replicated, indent=0 if options.json else 2)
-    return ExitCode.DONE

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-import argparse
 import time
 from collections.abc import Iterator
-from functools import partial
 from pathlib import Path
 from typing import Final
+
+import click
 
 from wraft.core import NodeId, Removed, Role, Status, is_keeper
 from wraft.core.checks import printable
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.core.types import term_text
 from wraft.node.cli.subcommand import (
-    add_member_options,
-    add_request_options,
+    Options,
+    Subcommand,
     data_directory,
     find_member,
     format_table,
-    subcommand,
+    member_options,
+    request_options,
     write_json,
     write_line,
 )
@@ -37,17 +38,14 @@ _SHORTEST_CHECK: Final = 2.0
 """The minimum time that `wait` gives a member to respond, in seconds, even close to the timeout."""
 
 
-def _add_status_arguments(parser: argparse.ArgumentParser) -> None:
-    add_member_options(parser)
-    parser.epilog = (
-        "Exits with 0 if the cluster is complete and no voter is lagging, with 10 if it is "
-        "degraded but still accepts writes, and with 5 if writes are blocked."
-    )
+@click.command(cls=Subcommand)
+@member_options
+def status(options: Options) -> ExitCode:
+    """Show the status of a member and its cluster.
 
-
-@subcommand("status", _add_status_arguments)
-def status(options: argparse.Namespace) -> ExitCode:
-    """Print the member's status. The exit code reflects the health of its cluster."""
+    Exits with 0 if the cluster is complete and no voter is lagging, with 10 if it is degraded but
+    still accepts writes, and with 5 if writes are blocked.
+    """
     member = find_member(options)
     if isinstance(member, LocalConnector):
         _require_answering(data_directory(options))
@@ -85,9 +83,10 @@ def exit_code_of_status(status: Status) -> ExitCode:
     return ExitCode.DONE if is_complete(status) else ExitCode.DEGRADED
 
 
-@subcommand("wait", partial(add_request_options, timeout=60.0))
-def wait(options: argparse.Namespace) -> ExitCode:
-    """Wait until the member belongs to a complete cluster, or raise `RequestFailed` on timeout."""
+@click.command(cls=Subcommand)
+@request_options(60.0)
+def wait(options: Options) -> None:
+    """Wait until all voters are up and in sync."""
     end = time.monotonic() + options.timeout
     while (failure := _check(options, end - time.monotonic())) is not None:
         if time.monotonic() >= end:
@@ -96,10 +95,9 @@ def wait(options: argparse.Namespace) -> ExitCode:
         time.sleep(min(_POLL_INTERVAL, options.timeout))
     if not options.json:
         write_line("The cluster is complete.")
-    return ExitCode.DONE
 
 
-def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
+def _check(options: Options, seconds: float) -> RequestFailed | None:
     """Return why the cluster is not complete yet, or None if it is.
 
     :raises RequestFailed: it cannot become complete, because the member has stopped

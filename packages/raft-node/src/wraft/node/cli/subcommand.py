@@ -1,19 +1,18 @@
-"""The parser, options, output and exit codes that all subcommands share."""
+"""The options, output and exit codes that all subcommands share."""
 
 from __future__ import annotations
 
-import argparse
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from functools import partial
 from pathlib import Path
-from typing import Any, Final, NoReturn
+from typing import Any, Final
 
+import click
 import msgspec
 
-from wraft.cli import COMMANDS
+from wraft.cli.options import Command, Decorator, combine, option
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.checks import printable
@@ -21,11 +20,9 @@ from wraft.core.types import MAX_COUNT
 from wraft.node.client.client import Client, Connector, connector
 from wraft.node.errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node.service.control_socket import LocalConnector
+from wraft.transport.common import NAME_DESCRIPTION, is_member_name
 from wraft.transport.common.client_token import ClientToken
 from wraft.transport.common.cluster_key import InvalidInvitationError, hide_keys, parse_keys
-
-AddArguments = Callable[[argparse.ArgumentParser], None]
-Run = Callable[[argparse.Namespace], int]
 
 EXIT_CODES: Final = (
     "Exit codes: 0 success; 1 refused or failed, nothing was changed; 2 usage error; 3 no member "
@@ -49,52 +46,51 @@ class InvalidArgument(NodeError):
     """An argument is missing or invalid."""
 
 
-def subcommand(
-    name: str, add_arguments: AddArguments, *, writes: bool = False
-) -> Callable[[Run], Subcommand]:
-    """Turn a function from parsed options to an exit code into a `Subcommand`.
+class Options(msgspec.Struct, frozen=True):
+    """The options that many subcommands share. Those that a subcommand lacks have the default."""
+
+    data: Path | None = None
+    server: str | None = None
+    token_file: Path | None = None
+    key_file: Path | None = None
+    certificates: list[Path] | None = None
+    json: bool = False
+    timeout: float = REQUEST_TIMEOUT
+
+
+@contextmanager
+def _hiding_keys() -> Iterator[None]:
+    """Redact cluster keys from click's error messages, which echo invalid arguments."""
+    try:
+        yield
+    except click.UsageError as error:
+        raise click.UsageError(hide_keys(error.format_message()), error.ctx) from None
+
+
+class Subcommand(Command):
+    """Calls its function with `Options` and its other parameters, and turns errors into exit codes.
 
     :param writes: whether it changes the cluster or a file, in which case an unexpected error means
         that the outcome is unknown
     """
-    return partial(Subcommand, name, add_arguments, writes=writes)
 
-
-class _Parser(argparse.ArgumentParser):
-    """Redacts cluster keys from error messages, which echo invalid arguments."""
-
-    def error(self, message: str) -> NoReturn:
-        super().error(hide_keys(message))
-
-
-class Subcommand:
-    """One of `wraft.cli.COMMANDS`."""
-
-    def __init__(self, name: str, add_arguments: AddArguments, run: Run, *, writes: bool) -> None:
-        self._name = name
-        self._add_arguments = add_arguments
-        self._run = run
+    def __init__(
+        self, callback: Callable[..., int | None], *, writes: bool = False, **settings: Any
+    ) -> None:
+        super().__init__(epilog=EXIT_CODES, **settings)
+        self._run = callback
         self._writes = writes
 
-    def parser(self) -> argparse.ArgumentParser:
-        """Build the argument parser."""
-        parser = _Parser(
-            f"wraft {self._name}", description=COMMANDS[self._name].summary, allow_abbrev=False
-        )
-        self._add_arguments(parser)
-        return parser
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        with _hiding_keys():
+            return super().parse_args(ctx, args)
 
-    def __call__(self, arguments: Sequence[str]) -> int:
-        """Run the subcommand and return its exit code.
-
-        :raises SystemExit: the arguments cannot be parsed, or `--help` was given
-        """
-        parser = self.parser()
-        parser.epilog = f"{parser.epilog or ''} {EXIT_CODES}"
-        options = parser.parse_args(arguments)
-        as_json = options.json
+    def invoke(self, ctx: click.Context) -> int | None:
+        own = dict(ctx.params)
+        shared = {name: own.pop(name) for name in Options.__struct_fields__ if name in own}
+        as_json = shared["json"]
         try:
-            return self._run(options)
+            return self._run(Options(**shared), **own)
         except (InvalidArgument, InvalidConfig) as error:
             return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
         except (NodeError, RaftError, CoordinationError) as error:
@@ -109,8 +105,16 @@ class Subcommand:
             if not isinstance(error, OSError):  # File errors were already converted.
                 raise
             return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
-        except KeyboardInterrupt:
-            return 130
+
+
+class Subcommands(click.Group):
+    """A group such as `wraft members`."""
+
+    command_class = Subcommand
+
+    def invoke(self, ctx: click.Context) -> Any:
+        with _hiding_keys():
+            return super().invoke(ctx)
 
 
 def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
@@ -118,133 +122,100 @@ def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
         message = hide_keys(message)
     if as_json:
         value = {"error": name_of_error(error), "message": message, "exit": int(code)}
-        sys.stderr.write(msgspec.json.encode(value).decode() + "\n")
+        write_notice(msgspec.json.encode(value).decode())
     else:
-        sys.stderr.write(f"wraft: {message}\n")
+        write_notice(f"wraft: {message}")
     return int(code)
 
 
 # --- options --------------------------------------------------------------------------------------
 
 
-def add_certificates_option(parser: argparse._ActionsContainer) -> None:
-    """Add `--certificates DIR`. It is parsed into the paths of the three files."""
-    parser.add_argument(
-        "--certificates",
-        type=lambda text: [_directory(text) / f"{name}.pem" for name in ("cert", "key", "ca")],
-        metavar="DIR",
-        help="use your own TLS certificates: a directory containing cert.pem, its private key in "
-        "key.pem, and the cluster's certificate authority in ca.pem",
-    )
-
-
-def add_data_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--data DIR`."""
-    parser.add_argument(
-        "--data",
-        type=_directory,
-        metavar="DIR",
-        help=f"the member's data directory (default: ${DATA_VARIABLE})",
-    )
-
-
 def _directory(text: str) -> Path:
     if not text:  # from an unset variable, for example. `Path` would take the current directory
-        raise argparse.ArgumentTypeError("the name of the directory is empty")
+        raise ValueError("the name of the directory is empty")
     return Path(text)
 
 
-def add_member_options(parser: argparse.ArgumentParser) -> None:
-    """Add the options that say where the member is, and `--json`."""
-    add_data_option(parser)
-    parser.add_argument(
-        "--server",
-        metavar="HOST:PORT,...",
-        help="connect to a member over TCP instead of through --data; the other members are "
-        f"discovered from it (default: ${SERVER_VARIABLE})",
-    )
-    credential = parser.add_mutually_exclusive_group()
-    credential.add_argument(
-        "--token-file",
-        type=Path,
-        metavar="FILE",
-        help=f"a file containing a client token, for --server (default: ${TOKEN_VARIABLE})",
-    )
-    credential.add_argument(
-        "--key-file",
-        type=Path,
-        metavar="FILE",
-        help="a file containing the cluster key, instead of a token. Works even without a leader, "
-        f"but not for put, get, delete, watch or lock (default without a token: ${KEY_VARIABLE})",
-    )
-    add_certificates_option(parser)
-    add_json_option(parser)
-
-
-def add_json_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--json`."""
-    parser.add_argument(
-        "--json",
-        action="store_true",
-        help="print JSON. Errors other than syntax errors are also printed as JSON, to standard "
-        "error",
-    )
-
-
-def add_request_options(
-    parser: argparse.ArgumentParser, *, timeout: float = REQUEST_TIMEOUT
-) -> None:
-    """Add the options of every command that sends a request to a running member."""
-    add_member_options(parser)
-    parser.add_argument(
-        "--timeout",
-        type=seconds,
-        default=timeout,
-        metavar="SECONDS",
-        help="how long to wait for the cluster (default: %(default)g)",
-    )
-
-
-def add_local_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--local`."""
-    parser.add_argument(
-        "--local",
-        action="store_true",
-        help="read this member's local copy, which works without a leader but may be stale "
-        "(default: a linearizable read)",
-    )
-
-
 def seconds(text: str) -> float:
-    """Parse a positive number of seconds, or raise `ArgumentTypeError` or `ValueError`."""
+    """Parse a positive number of seconds. Unlike `click.FloatRange`, it rejects NaN."""
     value = float(text)
     if not 0 < value < float("inf"):
-        raise argparse.ArgumentTypeError(f"{text} is invalid: the time must be above 0 seconds")
+        raise ValueError(f"{text} is invalid: the time must be above 0 seconds")
     return value
 
 
-def whole_number(text: str) -> int:
-    """Convert an argument to a number that fits in a request, or raise `ArgumentTypeError`."""
-    if not text.isdecimal() or int(text) > MAX_COUNT:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {MAX_COUNT}")
-    return int(text)
+def member_name(text: str) -> str:
+    """Return a valid member name, or raise `ValueError`."""
+    if not is_member_name(text):
+        raise ValueError(f"{text!r} is invalid: a name has {NAME_DESCRIPTION}")
+    return text
+
+
+COUNT: Final = click.IntRange(0, MAX_COUNT)
+"""A number that fits in a request."""
+
+certificates_option: Final = option(
+    "--certificates DIR",
+    "use your own TLS certificates: a directory containing cert.pem, its private key in key.pem, "
+    "and the cluster's certificate authority in ca.pem",
+    type=lambda text: [_directory(text) / f"{name}.pem" for name in ("cert", "key", "ca")],
+)
+data_option: Final = option(
+    "--data DIR", f"the member's data directory (default: ${DATA_VARIABLE})", type=_directory
+)
+json_option: Final = option(
+    "--json", "print JSON. Errors other than syntax errors go to standard error, also as JSON"
+)
+local_option: Final = option(
+    "--local",
+    "read this member's local copy, which works without a leader but may be stale (default: a "
+    "linearizable read)",
+)
+member_options: Final = combine(
+    data_option,
+    option(
+        "--server HOST:PORT,...",
+        "connect to a member over TCP instead of through --data; the other members are "
+        f"discovered from it (default: ${SERVER_VARIABLE})",
+    ),
+    option(
+        "--token-file FILE",
+        f"a file containing a client token, for --server (default: ${TOKEN_VARIABLE})",
+        type=Path,
+    ),
+    option(
+        "--key-file FILE",
+        "a file containing the cluster key, instead of a token. Works even without a leader, "
+        f"but not for put, get, delete, watch or lock (default without a token: ${KEY_VARIABLE})",
+        type=Path,
+    ),
+    certificates_option,
+    json_option,
+)
+
+
+def request_options(timeout: float = REQUEST_TIMEOUT) -> Decorator:
+    """Add the options of every command that sends a request to a running member."""
+    text = "how long to wait for the cluster"
+    return combine(member_options, option("--timeout SECONDS", text, type=seconds, default=timeout))
 
 
 # --- the member, and the credentials --------------------------------------------------------------
 
 
-def data_directory(options: argparse.Namespace) -> Path:
+def data_directory(options: Options) -> Path:
     """Return the data directory from `--data` or the environment, or raise `InvalidArgument`."""
     if options.data is not None:
-        path: Path = options.data
-        return path
+        return options.data
     if from_environment := os.environ.get(DATA_VARIABLE):
         return Path(from_environment)
-    other = ", or pass --server HOST:PORT and --token-file FILE" if "server" in options else ""
+    has_server = "server" in click.get_current_context().params
+    other = ", or pass --server HOST:PORT and --token-file FILE" if has_server else ""
     raise InvalidArgument(f"no data directory: pass --data DIR, or set {DATA_VARIABLE}{other}")
 
 
-def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Connector:
+def find_member(options: Options, *, takes_token: bool = True) -> Connector:
     """Return a connector for the member that the options specify.
 
     :param takes_token: False for a command that cannot be run with a token
@@ -258,7 +229,7 @@ def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Con
         return connector(server, credential, options.certificates)
 
 
-def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToken | Sequence[str]:
+def _credential(options: Options, *, takes_token: bool) -> ClientToken | Sequence[str]:
     """Return a token or the cluster key, preferring options to variables, then tokens to keys."""
     if options.token_file and not takes_token:
         raise InvalidArgument(
@@ -275,7 +246,7 @@ def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToke
     return cluster_keys(options.key_file)
 
 
-def make_client(options: argparse.Namespace) -> Client:
+def make_client(options: Options) -> Client:
     """Return an unconnected client for these options. Raises the same errors as `find_member`."""
     server = _server(options)
     if server is None:
@@ -300,9 +271,11 @@ def _errors_of_server() -> Iterator[None]:
         raise InvalidArgument(f"the certificates cannot be used: {error}") from error
 
 
-def _server(options: argparse.Namespace) -> str | None:
+def _server(options: Options) -> str | None:
     """Return the addresses of `--server`, or None for a local member."""
-    server: str | None = options.server
+    if options.token_file and options.key_file:
+        raise InvalidArgument("pass --token-file or --key-file, not both")
+    server = options.server
     if server is not None and options.data is not None:
         raise InvalidArgument("pass --data or --server, not both")
     if server is None and options.data is None:
@@ -366,6 +339,11 @@ def write_line(text: str) -> None:
     sys.stdout.flush()
 
 
+def write_notice(text: str) -> None:
+    """Print a line to standard error."""
+    click.echo(text, err=True)
+
+
 def write_json(value: Any, *, indent: int = 0) -> None:
     """Print a value as JSON, on one line unless `indent` is set. Bytes must already be JSON."""
     data = value if isinstance(value, bytes) else msgspec.json.encode(value)
@@ -374,13 +352,12 @@ def write_json(value: Any, *, indent: int = 0) -> None:
     write_line(data.decode())
 
 
-def write_result(options: argparse.Namespace, text: str, **fields: object) -> ExitCode:
-    """Print the text, or with `--json` the fields, and return the exit code of success."""
+def write_result(options: Options, text: str, **fields: object) -> None:
+    """Print the text, or with `--json` the fields."""
     if options.json:
         write_json(fields)
     else:
         write_line(text)
-    return ExitCode.DONE
 
 
 def format_table(rows: Iterable[Sequence[str]]) -> list[str]:

@@ -2,26 +2,27 @@
 
 from __future__ import annotations
 
-import argparse
 import asyncio
 from contextlib import suppress
 from typing import Final, TypeVar
 
+import click
 import msgspec
 
+from wraft.cli.options import option
 from wraft.coordination import Cluster, Entry
 from wraft.coordination.remote import GetEntries, GetEntry, GetRevision, Query
 from wraft.core import NoLeader
 from wraft.node.cli.subcommand import (
-    REQUEST_TIMEOUT,
+    COUNT,
     InvalidArgument,
-    add_local_option,
-    add_member_options,
-    add_request_options,
+    Options,
+    Subcommand,
+    local_option,
     make_client,
+    member_options,
+    request_options,
     seconds,
-    subcommand,
-    whole_number,
     write_json,
     write_line,
 )
@@ -33,74 +34,36 @@ _ESCAPES: Final = str.maketrans({"\\": r"\\", "\t": r"\t", "\n": r"\n", "\r": r"
 """The escapes of jq's `@tsv`, so that a key or value cannot be mistaken for another line."""
 
 
-def _add_put_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("key")
-    parser.add_argument("value")
-    parser.add_argument(
-        "--ttl",
-        type=seconds,
-        metavar="SECONDS",
-        help="delete the key after this time, unless it is set again first",
-    )
-    add_request_options(parser)
-
-
-def _add_get_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("key")
-    parser.add_argument(
-        "--prefix",
-        action="store_true",
-        help="print all keys that begin with KEY, in order, one per line: the key, a tab and the "
-        r"value, with \\, \t, \n, \r and \0 as escapes. Succeeds if there are none",
-    )
-    add_local_option(parser)
-    add_request_options(parser)
-
-
-def _add_delete_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("key")
-    parser.add_argument("--prefix", action="store_true", help="delete all keys that begin with KEY")
-    add_request_options(parser)
-
-
-def _add_watch_arguments(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("prefix", nargs="?", default="", help="watch only keys with this prefix")
-    parser.add_argument(
-        "--after",
-        type=whole_number,
-        metavar="REVISION",
-        help="start with the first change after this revision (default: now)",
-    )
-    add_member_options(parser)
-    parser.add_argument(
-        "--timeout",
-        dest="duration",
-        type=seconds,
-        metavar="SECONDS",
-        help="stop after this time (default: run until Ctrl-C)",
-    )
-    parser.set_defaults(timeout=REQUEST_TIMEOUT)
-
-
-@subcommand("put", _add_put_arguments, writes=True)
-def put(options: argparse.Namespace) -> ExitCode:
-    """Set a key."""
+@click.command(cls=Subcommand, writes=True)
+@click.argument("key")
+@click.argument("value")
+@option("--ttl SECONDS", "delete the key after this time, unless it is set again", type=seconds)
+@request_options()
+def put(options: Options, key: str, value: str, ttl: float | None) -> None:
+    """Set a key. If KEY or VALUE begins with a dash, write -- before them."""
 
     async def work() -> int:
         async with make_client(options) as client:
-            return await Cluster(client).put(options.key, options.value, ttl=options.ttl)
+            return await Cluster(client).put(key, value, ttl=ttl)
 
     revision = asyncio.run(work())
     if options.json:
         write_json({"revision": revision})
-    return ExitCode.DONE
 
 
-@subcommand("get", _add_get_arguments)
-def get(options: argparse.Namespace) -> ExitCode:
+@click.command(cls=Subcommand)
+@click.argument("key")
+@option(
+    "--prefix",
+    "print all keys that begin with KEY, in order, one per line: the key, a tab and the "
+    r"value, with \\, \t, \n, \r and \0 as escapes. Succeeds if there are none",
+)
+@local_option
+@request_options()
+def get(options: Options, key: str, *, prefix: bool, local: bool) -> ExitCode:
     """Print the value of a key, or all keys with a prefix."""
-    if options.prefix:
-        found = asyncio.run(_read(options, GetEntries(options.key)))
+    if prefix:
+        found = asyncio.run(_read(options, GetEntries(key), local=local))
         if options.json:
             entries = [msgspec.structs.asdict(entry) for entry in found.entries]
             write_json({"entries": entries, "revision": found.revision})
@@ -109,7 +72,7 @@ def get(options: argparse.Namespace) -> ExitCode:
                 fields = entry.key, entry.value or ""
                 write_line("\t".join(field.translate(_ESCAPES) for field in fields))
         return ExitCode.DONE
-    entry = asyncio.run(_read(options, GetEntry(options.key)))
+    entry = asyncio.run(_read(options, GetEntry(key), local=local))
     if options.json:
         write_json(msgspec.structs.asdict(entry))
     elif entry.value is not None:
@@ -117,9 +80,9 @@ def get(options: argparse.Namespace) -> ExitCode:
     return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
 
 
-async def _read(options: argparse.Namespace, query: Query[T]) -> T:
+async def _read(options: Options, query: Query[T], *, local: bool) -> T:
     async with make_client(options) as client:
-        if not options.local:
+        if not local:
             return await client.query(query)
         try:
             return await asyncio.wait_for(client.wait(query), options.timeout)
@@ -129,38 +92,43 @@ async def _read(options: argparse.Namespace, query: Query[T]) -> T:
             ) from None
 
 
-@subcommand("delete", _add_delete_arguments, writes=True)
-def delete(options: argparse.Namespace) -> ExitCode:
+@click.command(cls=Subcommand, writes=True)
+@click.argument("key")
+@option("--prefix", "delete all keys that begin with KEY")
+@request_options()
+def delete(options: Options, key: str, *, prefix: bool) -> None:
     """Delete a key. Succeeds even if the key does not exist."""
-    if options.prefix and not options.key:
+    if prefix and not key:
         raise InvalidArgument("an empty prefix would delete all keys: give at least one character")
 
     async def work() -> int:
         async with make_client(options) as client:
             cluster = Cluster(client)
-            return await (cluster.delete_prefix if options.prefix else cluster.delete)(options.key)
+            return await (cluster.delete_prefix if prefix else cluster.delete)(key)
 
     deleted = asyncio.run(work())
     if options.json:
         write_json({"deleted": deleted})
-    return ExitCode.DONE
 
 
-@subcommand("watch", _add_watch_arguments)
-def watch(options: argparse.Namespace) -> ExitCode:
-    """Print each change, until Ctrl-C or `--timeout`."""
+@click.command(cls=Subcommand)
+@click.argument("prefix", default="")
+@option("--after REVISION", "start after this revision (default: now)", type=COUNT)
+@member_options
+@option("--timeout SECONDS", "stop after this time", "duration", type=seconds)
+def watch(options: Options, prefix: str, after: int | None, duration: float | None) -> None:
+    """Print each change to a key that begins with PREFIX, until Ctrl-C or --timeout."""
 
     async def work() -> None:
         async with make_client(options) as client:
             # Query before the timer starts: its expiry means success, but no cluster is an error.
-            after = await client.query(GetRevision()) if options.after is None else options.after
+            start = await client.query(GetRevision()) if after is None else after
             with suppress(TimeoutError):
-                async with asyncio.timeout(options.duration):
-                    async for entry in Cluster(client).watch(options.prefix, after=after):
+                async with asyncio.timeout(duration):
+                    async for entry in Cluster(client).watch(prefix, after=start):
                         _write_change(entry, as_json=options.json)
 
     asyncio.run(work())
-    return ExitCode.DONE
 
 
 def _write_change(entry: Entry, *, as_json: bool) -> None:

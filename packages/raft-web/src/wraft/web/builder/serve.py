@@ -6,7 +6,6 @@ are not for the introducer or the keeper.
 
 from __future__ import annotations
 
-import argparse
 import io
 import json
 import mimetypes
@@ -21,10 +20,12 @@ from pathlib import Path
 from typing import Any, BinaryIO, Final
 from urllib.parse import quote, unquote
 
+import click
 from msgspec.structs import replace
 from websockets.datastructures import Headers
 from websockets.http11 import Request, Response
 
+from wraft.cli.options import Command, option
 from wraft.introducer import Server, cli
 from wraft.introducer.handshake import KEEPER_PATH, parse_keeper_host
 from wraft.web.builder import BuildError
@@ -167,25 +168,34 @@ def free_port() -> int:
     return 0
 
 
-def main(arguments: Sequence[str]) -> int:
-    """Serve until SIGINT or SIGTERM. Return 0, or 1 if it cannot start."""
-    parser = _parser()
-    given = parser.parse_args(arguments)
-    folder: Path = given.folder
+@click.command(
+    cls=Command,
+    params=[*cli.introducer.params],
+    context_settings={"default_map": {"port": free_port}},
+)
+@click.argument("folder", metavar="SITE", type=Path)
+@option("--domain NAME ...", "the public host names, for which a proxy forwards HTTPS to --port")
+def serve(folder: Path, domain: Sequence[str], **given: Any) -> int:
+    """Serve the output of `wraft web build`, its introducer and (with --keep) its keeper.
+
+    All share one port, by default the first free one from 8000.
+    """
     if not (folder / "index.html").is_file():
         raise BuildError(f"{folder} has no site: run `wraft web build APP --out {folder}`")
-    if given.keep and Path(given.keep).resolve().is_relative_to(folder.resolve()):
-        parser.error("--keep: anybody could download a folder inside the site. Choose another one")
+    if given["keep"] and Path(given["keep"]).resolve().is_relative_to(folder.resolve()):
+        raise click.UsageError(
+            "--keep: anybody could download a folder inside the site. Choose another one"
+        )
     try:
-        names = [parse_keeper_host(domain) for domain in given.domain]
+        names = [parse_keeper_host(name) for name in domain]
     except ValueError as error:
-        parser.error(f"--domain: {error}")
-    if given.keep:
-        given.keep_host = [*names, *(given.keep_host or ())]
-    options = cli.read_options(parser, given)
-    site = Site(folder, {}, given.domain or _LOCAL_HOSTS, has_keeper=bool(given.keep))
+        raise click.UsageError(f"--domain: {error}") from None
+    if given["keep"]:
+        given["keep_host"] = (*names, *given["keep_host"])
+    options = cli.read_options(given)
+    site = Site(folder, {}, domain or _LOCAL_HOSTS, has_keeper=bool(given["keep"]))
     options = replace(options, settings=replace(options.settings, site=site))
-    return cli.run("wraft web", options, partial(_announce, folder, given.domain))
+    return cli.run("wraft web", options, partial(_announce, folder, domain))
 
 
 def _announce(folder: Path, domains: Sequence[str], server: Server) -> None:
@@ -194,21 +204,3 @@ def _announce(folder: Path, domains: Sequence[str], server: Server) -> None:
     if not domains:
         print("Only this machine can open it. In an app, Invite has links for two more windows.")
     print("Ctrl-C stops the server.")
-
-
-def _parser() -> argparse.ArgumentParser:
-    parser = cli.make_parser()
-    parser.prog = "wraft web serve"
-    parser.usage = "%(prog)s SITE [--domain NAME ...] [--keep DIR] [OPTION ...]"
-    parser.description = "Serve a site, its introducer and (with --keep) its keeper on one port."
-    parser.set_defaults(port=free_port())
-    parser.add_argument("folder", type=Path, metavar="SITE", help="the output of `wraft web build`")
-    parser.add_argument(
-        "--domain",
-        nargs="+",
-        action="extend",
-        default=[],
-        metavar="NAME",
-        help="the site's public host names, for which a reverse proxy forwards HTTPS to --port",
-    )
-    return parser

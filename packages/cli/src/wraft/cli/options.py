@@ -1,0 +1,65 @@
+"""How subcommands declare their options, on top of click."""
+
+import re
+from collections.abc import Callable
+from itertools import takewhile
+from typing import Any, Final, TypeAlias
+
+import click
+
+Decorator: TypeAlias = Callable[[Callable[..., Any]], Callable[..., Any]]
+
+PORT: Final = click.IntRange(0, 65535)
+_SEVERAL: Final = " ..."
+_NEGATIVE_NUMBER: Final = re.compile(r"-[\d.]+")
+
+
+def option(usage: str, description: str, *names: str, **settings: Any) -> Decorator:
+    """Like `click.option`, for a usage such as "--yes", "--out FILE" or "--hosts HOST ..."."""
+    name, _, metavar = usage.partition(" ")
+    settings.setdefault("multiple", usage.endswith(_SEVERAL))
+    settings |= {"metavar": metavar} if metavar else {"is_flag": True}
+    return click.option(name, *names, help=description, show_default=True, **settings)
+
+
+def combine(*decorators: Decorator) -> Decorator:
+    """Return one decorator that adds all of these options, in this order."""
+
+    def decorate(function: Callable[..., Any]) -> Callable[..., Any]:
+        for decorator in reversed(decorators):
+            function = decorator(function)
+        return function
+
+    return decorate
+
+
+log_level_option: Final = click.option(
+    "--log-level",
+    type=click.Choice(["debug", "info", "warning", "error"]),
+    default="info",
+    show_default=True,
+    help="the lowest level that is logged to standard error",
+)
+
+
+class Command(click.Command):
+    """Also accepts negative numbers as arguments, and several values after "--hosts HOST ..."."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        metavars = {name: one.metavar or "" for one in self.params for name in one.opts}
+        words = list(takewhile(lambda word: word != "--", args))
+        expanded: list[str] = []
+        current = ""
+        for word in words:
+            needs_value = metavars.get(current) and expanded[-1] == current
+            if word.startswith("--"):
+                # In `--write $UNSET --admin`, click would take the second option as a value.
+                if needs_value:
+                    ctx.fail(f"Option '{current}' requires an argument.")
+                current = word
+            elif not needs_value and metavars.get(current, "").endswith(_SEVERAL):
+                expanded.append(current)
+            expanded.append(word)
+        unknown = {word.partition("=")[0] for word in words if word.startswith("-")} - {*metavars}
+        ctx.ignore_unknown_options = all(map(_NEGATIVE_NUMBER.fullmatch, unknown))
+        return super().parse_args(ctx, expanded + args[len(words) :])
