@@ -151,7 +151,7 @@ def _date(time: float | None) -> str:
 def _options(rights: Rights) -> str:
     """Return the options that would create a token with these rights."""
     words: list[str] = []
-    for option, prefixes in ("--read", rights.read), ("--write", rights.write):
+    for flag, prefixes in ("--read", rights.read), ("--write", rights.write):
         for prefix in prefixes:
-            words += [option, prefix] if prefix else [f"{option}-all"]
+            words += [flag, prefix] if prefix else [f"{flag}-all"]
     return shlex.join(words + ["--propose"] * rights.propose + ["--admin"] * rights.admin)
