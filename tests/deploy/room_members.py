@@ -6,10 +6,11 @@ import asyncio
 import time
 from random import Random
 
+from wraft.transport.common.signalling import Joined, Left, ServerFrame, Welcome
 from wraft.transport.webrtc import IntroducerChanged, IntroducerState, SignalIgnored, TransportEvent
 from wraft.transport.webrtc.native.transport import NativeSocket
 from wraft.transport.webrtc.signalling.client import IntroducerClient
-from wraft.transport.webrtc.signalling.frames import Joined, Left, ServerFrame, SocketOwner, Welcome
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 
 class RoomMember:

@@ -13,16 +13,17 @@ from wraft.introducer.frames import ClientFrame
 from wraft.node.member.requests import AnyRequest
 from wraft.node.service.messages import FromClient, FromMember
 from wraft.transport.common import framing
+from wraft.transport.common.signalling import ServerFrame
 from wraft.transport.tcp import control_frames
 from wraft.transport.webrtc.mqtt import room
-from wraft.transport.webrtc.signalling import frames, signals
+from wraft.transport.webrtc.signalling import signals
 from wraft.web.presence import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),
     "clients": (FromClient, FromMember, AnyRequest),
     "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
-    "introducers": (ClientFrame, frames.ServerFrame, room.Message),
+    "introducers": (ClientFrame, ServerFrame, room.Message),
     "signals": (signals.Body,),
 }
 

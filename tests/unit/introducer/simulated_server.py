@@ -5,9 +5,9 @@ from collections.abc import Callable
 from typing import Any
 
 from wraft.introducer.connection import ClientSocket
-from wraft.introducer.ice_servers import IceServer
 from wraft.introducer.limits import Limits
 from wraft.introducer.room_rules import Introducer
+from wraft.transport.common.signalling import IceServer
 
 ROOM, OTHER_ROOM = "a" * 64, "b" * 64
 ANN, BOB, CLEO = "a" * 16, "b" * 16, "c" * 16

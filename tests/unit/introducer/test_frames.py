@@ -12,11 +12,11 @@ from wraft.introducer.frames import (
     Join,
     Leave,
     RejectionError,
-    RelayedSignal,
     Signal,
     decode,
     encode,
 )
+from wraft.transport.common.signalling import RelayedSignal
 
 
 def refused_code(frame: bytes | dict[str, Any]) -> Code:

@@ -6,8 +6,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.introducer.frames import Closing, Rejection, RejectionError, encode
+from wraft.introducer.frames import Closing, RejectionError, encode
 from wraft.introducer.limits import AddressUse, Limits, TokenBucket
+from wraft.transport.common.signalling import Rejection
 
 _MAX_WAITING: Final = 128 << 20
 """The total of queued bytes above which clients with long queues get nothing more."""

@@ -1,6 +1,7 @@
 """Version 1 of the protocol: JSON frames, rejections and close codes.
 
-See docs/reference/introducer.md for the tables.
+See docs/reference/introducer.md for the tables, and `wraft.transport.common.signalling` for the
+frames that members decode.
 """
 
 import re
@@ -12,16 +13,15 @@ from typing import Literal
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.introducer.ice_servers import IceServer
 from wraft.transport.common.decoding import Count, JsonDecoder, is_too_deep
+from wraft.transport.common.member_id import is_member_id
+from wraft.transport.common.signalling import PROTOCOL, ServerFrame, Welcome
 
-PROTOCOL = 1
 MAX_BODY_DEPTH = 16
 """How deep objects and arrays may be nested in a signal. Otherwise a member could send another one
 a signal that exceeds the recursion limit of its JSON parser."""
 
 ROOM_PATTERN = re.compile(r"[0-9a-f]{64}")
-MEMBER_PATTERN = re.compile(r"[0-9a-f]{16}|[a-z0-9][a-z0-9-]{0,31}-[0-9a-f]{8}")
 
 
 # --- refusals, and how connections are closed ----------------------------------------------------
@@ -124,12 +124,10 @@ class Leave(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", t
 
 
 class Ping(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="ping"):
-    """Requests `PONG`. A page can neither send nor see WebSocket pings."""
+    """Requests `Pong`. A page can neither send nor see WebSocket pings."""
 
 
 ClientFrame = Join | Signal | Leave | Ping
-
-PONG = b'{"type":"pong"}'
 
 
 class WelcomeLimits(Struct, frozen=True):
@@ -141,57 +139,16 @@ class WelcomeLimits(Struct, frozen=True):
     burst: int
 
 
-class Welcome(Struct, frozen=True, tag_field="type", tag="welcome"):
-    """The answer to `Join`."""
+class FullWelcome(Welcome, frozen=True, kw_only=True, tag="welcome"):
+    """The answer to `Join`, including the fields that our own client ignores."""
 
     protocol: int
     member: str
-    members: tuple[str, ...]
-    """The others in the room."""
     limits: WelcomeLimits
-    ice_servers: tuple[IceServer, ...]
-
-
-class NewIceServers(Struct, frozen=True, tag_field="type", tag="ice_servers"):
-    """Replaces the ICE servers of the welcome, because their credentials expire soon."""
-
-    ice_servers: tuple[IceServer, ...]
-
-
-class Joined(Struct, frozen=True, tag_field="type", tag="joined"):
-    """Another member joined the room."""
-
-    member: str
 
 
 LeftReason = Literal["left", "lost", "replaced"]
 """The member sent `Leave`, its connection ended, or it joined again on a newer connection."""
-
-
-class Left(Struct, frozen=True, tag_field="type", tag="left"):
-    """Another member left the room."""
-
-    member: str
-    reason: LeftReason
-
-
-class RelayedSignal(Struct, frozen=True, tag_field="type", tag="signal"):
-    """A signal of another member. The body has the same bytes as in `Signal`."""
-
-    sender: str
-    body: Raw
-
-
-class Rejection(Struct, frozen=True, tag_field="type", tag="refused", omit_defaults=True):
-    """The introducer rejected a frame or the connection."""
-
-    code: Code
-    message: str
-    fatal: bool
-    """This is the last frame: the introducer closes the connection."""
-
-
-ServerFrame = Welcome | NewIceServers | Joined | Left | RelayedSignal | Rejection
 
 
 class _Version(Struct, tag_field="type", tag="join"):
@@ -243,7 +200,7 @@ def _check_join(frame: Join) -> None:
 
 
 def _check_member(member: str) -> None:
-    if MEMBER_PATTERN.fullmatch(member) is None:
+    if not is_member_id(member):
         raise RejectionError(
             Code.BAD_MEMBER,
             "A member id must have 16 lower-case hexadecimal digits, or a name, '-' and 8 of them.",

@@ -10,12 +10,10 @@ import base64
 import hashlib
 import hmac
 import re
-from collections.abc import Mapping
 
 from msgspec import Struct
 
-IceServer = Mapping[str, object]
-"""An RTCIceServer object of WebRTC: `urls`, and for TURN `username` and `credential`."""
+from wraft.transport.common.signalling import IceServer
 
 _HOST_AND_PORT = r"(?:[\w.-]+|\[[\da-fA-F:.]+\])(?::(\d{1,5}))?"
 _STUN_URL = re.compile(f"stuns?:{_HOST_AND_PORT}", re.ASCII)
@@ -70,21 +68,19 @@ class IceServers(Struct, frozen=True, kw_only=True):
         """Seconds until members need new credentials; None if there are no credentials."""
         return self.turn_seconds / 2 if self.turn_urls else None
 
-    def for_member(self, member: str, now: float) -> tuple[IceServer, ...]:
+    def for_member(self, member: str, now: float) -> list[IceServer]:
         """Return the servers for a member, with its own credentials.
 
         :param now: seconds since 1970; the TURN server's clock must agree
         """
         servers: list[IceServer] = []
         if self.stun_urls:
-            servers.append({"urls": list(self.stun_urls)})
+            servers.append(IceServer(list(self.stun_urls)))
         if self.turn_urls:
             username = f"{int(now + self.turn_seconds)}:{member}"
             credential = turn_password(self.turn_secret, username)
-            servers.append(
-                {"urls": list(self.turn_urls), "username": username, "credential": credential}
-            )
-        return tuple(servers)
+            servers.append(IceServer(list(self.turn_urls), username, credential))
+        return servers
 
 
 def turn_password(secret: str, username: str) -> str:

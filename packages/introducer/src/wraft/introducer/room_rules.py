@@ -20,26 +20,19 @@ from wraft.introducer.connection import ClientSocket, Connections, RoomMembers, 
 from wraft.introducer.frames import (
     GOING_AWAY,
     LEFT,
-    PONG,
-    PROTOCOL,
     UNANSWERED,
     Closing,
     Code,
+    FullWelcome,
     Join,
-    Joined,
-    Left,
     LeftReason,
-    NewIceServers,
     Ping,
     RejectionError,
-    RelayedSignal,
     Signal,
-    Welcome,
     WelcomeLimits,
     decode,
     encode,
 )
-from wraft.introducer.ice_servers import IceServer
 from wraft.introducer.limits import (
     AddressLimits,
     AddressUse,
@@ -49,6 +42,16 @@ from wraft.introducer.limits import (
     token_cost,
 )
 from wraft.introducer.metrics import Counts, Metrics
+from wraft.transport.common.signalling import (
+    PROTOCOL,
+    IceServer,
+    Joined,
+    Left,
+    NewIceServers,
+    Pong,
+    RelayedSignal,
+    Welcome,
+)
 
 _REPLACED = "This member has reconnected, so this older connection was closed."
 
@@ -59,7 +62,7 @@ class _Departure(Struct, frozen=True):
     reason: LeftReason
 
 
-def _no_servers(_member: str) -> tuple[IceServer, ...]:
+def _no_servers(_member: str) -> list[IceServer]:
     return ()
 
 
@@ -72,7 +75,7 @@ class Introducer:
     def __init__(
         self,
         limits: Limits,
-        ice_servers: Callable[[str], tuple[IceServer, ...]] = _no_servers,
+        ice_servers: Callable[[str], list[IceServer]] = _no_servers,
     ) -> None:
         self._limits = limits
         self._service = Service(limits)
@@ -229,7 +232,7 @@ class Introducer:
             check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
             self._on_signal(room, connection.member, frame)
         elif isinstance(frame, Ping):
-            self._send(connection, PONG)
+            self._send(connection, encode(Pong()))
         else:
             self._end(connection, LEFT, "left")
 
@@ -278,7 +281,13 @@ class Introducer:
             rate=self._limits.rate,
             burst=self._limits.burst,
         )
-        return Welcome(PROTOCOL, member, members, limits, self._ice_servers(member))
+        return FullWelcome(
+            list(members),
+            self._ice_servers(member),
+            protocol=PROTOCOL,
+            member=member,
+            limits=limits,
+        )
 
     def _on_signal(self, room: RoomMembers, sender: str, signal: Signal) -> None:
         receiver = room.get(signal.to)

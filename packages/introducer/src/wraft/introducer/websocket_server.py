@@ -29,10 +29,11 @@ from wraft.introducer.handshake import (
     parse_keeper_host,
     parse_origin,
 )
-from wraft.introducer.ice_servers import IceServer, IceServers
+from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
 from wraft.introducer.metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
 from wraft.introducer.room_rules import Introducer
+from wraft.transport.common.signalling import IceServer
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer

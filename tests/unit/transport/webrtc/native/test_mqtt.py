@@ -13,8 +13,10 @@ import pytest
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
+from wraft.transport.common.cipher import seal, unseal
+from wraft.transport.common.native import NativeCipher
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
+from wraft.transport.webrtc.native.mqtt import NativePlatform
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -99,9 +101,9 @@ async def test_a_member_can_be_closed_while_it_connects(broker: Mosquitto) -> No
 
 async def test_only_what_was_encrypted_for_this_context_is_decrypted() -> None:
     cipher = NativeCipher(bytes(32))
-    sealed = await cipher.encrypt(b"text", b"topic")
-    assert await cipher.decrypt(sealed, b"topic") == b"text"
-    assert await cipher.decrypt(sealed, b"other") is None
-    assert await NativeCipher(bytes(31) + b"1").decrypt(sealed, b"topic") is None
+    [sealed] = await seal(cipher, [(b"text", b"topic")])
+    assert await unseal(cipher, [(sealed, b"topic")]) == [b"text"]
+    assert await unseal(cipher, [(sealed, b"other")]) is None
+    assert await unseal(NativeCipher(bytes(31) + b"1"), [(sealed, b"topic")]) is None
     for wrong in b"", b"short", bytes(len(sealed)), sealed[:-1]:
-        assert await cipher.decrypt(wrong, b"topic") is None
+        assert await unseal(cipher, [(wrong, b"topic")]) is None

@@ -18,7 +18,7 @@ import msgspec
 from aioice import stun
 from aioice.turn import TurnTransport, create_turn_endpoint
 from aiortc.rtcicetransport import parse_stun_turn_uri
-from websockets.asyncio.client import ClientConnection, connect
+from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 from websockets.proxy import get_proxy
 from websockets.uri import parse_uri
@@ -28,6 +28,8 @@ from wraft.node.member.network import explain_refusal
 from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.common.dialing import loopback_address
+from wraft.transport.common.native import connect_websocket
+from wraft.transport.common.signalling import PROTOCOL, Rejection, Welcome
 from wraft.transport.webrtc import (
     TURN_ERRORS,
     IceServer,
@@ -37,9 +39,6 @@ from wraft.transport.webrtc import (
 )
 from wraft.transport.webrtc.native.transport import NativeTransport
 from wraft.transport.webrtc.signalling import (
-    PROTOCOL,
-    Rejection,
-    Welcome,
     address_for_room,
     decode,
     is_broker_address,
@@ -247,10 +246,8 @@ _OTHER_REFUSAL: Final = "Update the older program, or raise the limits (`wraft i
 
 async def open_websocket(url: str) -> ClientConnection:
     """Open a WebSocket. The caller closes it."""
-    host = loopback_address(url)
-    options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
     try:
-        return await connect(url, **options, compression=None, open_timeout=_ROOM_TIMEOUT)
+        return await connect_websocket(url, open_timeout=_ROOM_TIMEOUT)
     except InvalidStatus as error:
         status = error.response.status_code
         what, advice = _BY_STATUS.get(status, ("does not open a WebSocket", _UPGRADE))

@@ -14,8 +14,9 @@ from typing import Any, Final
 from pyodide.code import run_js
 from pyodide.ffi import JsException, to_js
 
+from wraft.transport.common.browser import BrowserCipher
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES
-from wraft.transport.keeper.platform import Item, Unsupported
+from wraft.transport.keeper.platform import Unsupported
 from wraft.transport.keeper.transport import KeeperTransport
 
 __all__ = ["BrowserKeeperTransport", "BrowserPlatform"]
@@ -45,15 +46,7 @@ _SCRIPT: Final = """(() => {
       const check = ([data, signature]) => crypto.subtle.verify("Ed25519", key, signature, data);
       return (await Promise.all(items.map(check))).every(Boolean);
     },
-    cipher(secret, info) {
-      let key;
-      return async (operation, items) => {
-        key ??= await crypto.subtle.importKey(
-          "raw", await derive(secret, info), "AES-GCM", false, ["encrypt", "decrypt"]);
-        return Promise.all(items.map(([iv, data, additionalData]) =>
-          crypto.subtle[operation]({ name: "AES-GCM", iv, additionalData }, key, data)));
-      };
-    },
+    deriveLater: (secret, info) => () => derive(secret, info),
     async signer(secret, info) {
       const wrapped = new Uint8Array([...PKCS8, ...await derive(secret, info)]);
       const key = await crypto.subtle.importKey("pkcs8", wrapped, "Ed25519", true, ["sign"]);
@@ -93,20 +86,6 @@ _SCRIPT: Final = """(() => {
 @cache
 def _script() -> Any:
     return run_js(_SCRIPT)
-
-
-class _Cipher:
-    def __init__(self, secret: bytes, info: bytes) -> None:
-        self._apply = _script().cipher(to_js(secret), to_js(info))
-
-    async def encrypt(self, items: Sequence[Item]) -> list[bytes]:
-        return [data.to_bytes() for data in await self._apply("encrypt", to_js(items))]
-
-    async def decrypt(self, items: Sequence[Item]) -> list[bytes] | None:
-        try:
-            return [data.to_bytes() for data in await self._apply("decrypt", to_js(items))]
-        except JsException:
-            return None
 
 
 class _Signer:
@@ -156,8 +135,8 @@ class BrowserPlatform:
         except JsException as error:
             raise Unsupported(_UNSUPPORTED) from error
 
-    def cipher(self, secret: bytes, info: bytes) -> _Cipher:
-        return _Cipher(secret, info)
+    def cipher(self, secret: bytes, info: bytes) -> BrowserCipher:
+        return BrowserCipher(_script().deriveLater(to_js(secret), to_js(info)))
 
     async def signer(self, secret: bytes, info: bytes) -> _Signer:
         try:

@@ -1,46 +1,24 @@
 """The transport to keepers in a process. Needs the extra `wraft-transport-keeper[native]`."""
 
-import logging
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
-from typing import Any
 
-from cryptography.exceptions import InvalidSignature, InvalidTag
+from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
-from websockets.asyncio.client import ClientConnection, connect
+from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import WebSocketException
 
-from wraft.transport.common.dialing import loopback_address
+from wraft.transport.common.native import NativeCipher, connect_websocket
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES
-from wraft.transport.keeper.platform import Item
 from wraft.transport.keeper.transport import KeeperTransport
 
 __all__ = ["NativeKeeperTransport", "NativePlatform"]
 
-# At level DEBUG the library logs every frame, and a token must not get into a log.
-_logger = logging.getLogger("wraft.transport.keeper.websockets")
-_logger.setLevel(logging.WARNING)
-
 
 def _derive(secret: bytes, info: bytes) -> bytes:
     return HKDF(SHA256(), 32, salt=None, info=info).derive(secret)
-
-
-class _Cipher:
-    def __init__(self, key: bytes) -> None:
-        self._aes = AESGCM(key)
-
-    async def encrypt(self, items: Sequence[Item]) -> list[bytes]:
-        return [self._aes.encrypt(*item) for item in items]
-
-    async def decrypt(self, items: Sequence[Item]) -> list[bytes] | None:
-        try:
-            return [self._aes.decrypt(*item) for item in items]
-        except InvalidTag:
-            return None
 
 
 class _Signer:
@@ -84,27 +62,17 @@ class NativePlatform:
             return False
         return True
 
-    def cipher(self, secret: bytes, info: bytes) -> _Cipher:
-        return _Cipher(_derive(secret, info))
+    def cipher(self, secret: bytes, info: bytes) -> NativeCipher:
+        return NativeCipher(_derive(secret, info))
 
     async def signer(self, secret: bytes, info: bytes) -> _Signer:
         return _Signer(_derive(secret, info))
 
     @asynccontextmanager
     async def connect(self, url: str) -> AsyncIterator[_Socket]:
-        host = loopback_address(url)
-        # The library takes `host=None` for this machine, whatever the URL says.
-        options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
         try:
-            websocket = await connect(
-                url,
-                **options,
-                compression=None,
-                open_timeout=None,
-                ping_interval=None,
-                close_timeout=1,
-                max_size=MAX_FRAME_BYTES,
-                logger=_logger,
+            websocket = await connect_websocket(
+                url, open_timeout=None, close_timeout=1, max_size=MAX_FRAME_BYTES
             )
         except (WebSocketException, EOFError, ValueError) as error:
             raise ConnectionError(str(error)) from error

@@ -2,24 +2,13 @@
 
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
-Item: TypeAlias = tuple[bytes, bytes, bytes]
-"""A nonce of 12 bytes, the data, and the associated data."""
+from wraft.transport.common.cipher import Cipher
 
 
 class Unsupported(Exception):
     """This platform cannot use keepers. The message is suitable for users."""
-
-
-class Cipher(Protocol):
-    """AES-256-GCM with one key. Items are batched, because each call is expensive in a page."""
-
-    async def encrypt(self, items: Sequence[Item]) -> list[bytes]:
-        """Return each ciphertext, with its tag of 16 bytes at the end."""
-
-    async def decrypt(self, items: Sequence[Item]) -> list[bytes] | None:
-        """Return each plaintext, or None if one of them is not authentic."""
 
 
 class Signer(Protocol):

@@ -18,13 +18,13 @@ from typing import Final
 import msgspec
 
 from wraft.transport.common import ConnectionSettings, LossReason
+from wraft.transport.common.cipher import Cipher
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Comparison, Fence
 from wraft.transport.common.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
 from wraft.transport.common.peer_table import PeerTable
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.connection import KeeperConnection, KeeperEvent
-from wraft.transport.keeper.platform import Cipher
 from wraft.transport.keeper.sealing import Forged
 
 # The data of a `frames.Relay` are one of these bytes, a nonce, and the rest.

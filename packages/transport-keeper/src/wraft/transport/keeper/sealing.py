@@ -9,7 +9,6 @@ Viewers have the encryption key, but the signature stops them from writing even 
 help. See `docs/reference/security.md` for the key derivations.
 """
 
-import os
 import struct
 from collections.abc import Sequence
 from typing import Final
@@ -20,11 +19,11 @@ from msgspec.structs import replace
 from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.types import Entry, Term, generation_of
 from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot, SnapshotReply
+from wraft.transport.common.cipher import seal, unseal
 from wraft.transport.common.cluster_key import VIEW_SECRET_BYTES, ViewKey, key_bytes
 from wraft.transport.keeper.frames import SEAL_BYTES
 from wraft.transport.keeper.platform import Platform, Signer
 
-_NONCE_BYTES: Final = 12
 _SIGNATURE_BYTES: Final = 64
 _HEAD: Final = struct.Struct(">QQ")
 """Before the data of an entry: the term of the entry before it, and its own time."""
@@ -81,11 +80,10 @@ class LogKey:
         assert self._signer is not None  # noqa: S101 - a viewer sends nothing to seal
         signatures = await self._signer.sign([_signed(*item) for item in plain])
         items = [
-            (os.urandom(_NONCE_BYTES), signature + data, place)
+            (signature + data, place)
             for signature, (data, place) in zip(signatures, plain, strict=True)
         ]
-        encrypted = await self._cipher.encrypt(items)
-        return [item[0] + data for item, data in zip(items, encrypted, strict=True)]
+        return await seal(self._cipher, items)
 
     async def open(self, sealed: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
         """:raises Forged: one of them is not authentic"""
@@ -93,8 +91,7 @@ class LogKey:
             return []
         if any(len(data) < SEAL_BYTES for data, _ in sealed):
             raise Forged
-        items = [(data[:_NONCE_BYTES], data[_NONCE_BYTES:], place) for data, place in sealed]
-        opened = await self._cipher.decrypt(items)
+        opened = await unseal(self._cipher, sealed)
         if opened is None:
             raise Forged
         signed = [

@@ -10,6 +10,7 @@ The following modules are also public, but are not imported here because they ar
 `wraft.transport.common` has the events and settings that all transports share.
 """
 
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRejected,
@@ -21,7 +22,7 @@ from wraft.transport.webrtc.events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc.ice import TURN_ERRORS, IceServer, NetworkPath, usable_servers
+from wraft.transport.webrtc.ice import TURN_ERRORS, NetworkPath, usable_servers
 
 __all__ = [
     "TURN_ERRORS",

@@ -3,25 +3,11 @@
 import enum
 import re
 from collections.abc import Iterable, Iterator
-from typing import Annotated
 
 import msgspec
 
 from wraft.transport.common.decoding import JsonDecoder
-
-
-class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
-
-    urls: str | Annotated[list[str], msgspec.Meta(max_length=64)]
-    username: str | None = None
-    credential: str | None = None
-
-    def is_relay(self) -> bool:
-        """Whether it is a TURN server."""
-        urls = [self.urls] if isinstance(self.urls, str) else self.urls
-        return any(url.startswith("turn") for url in urls)
-
+from wraft.transport.common.signalling import IceServer
 
 # ----------------------------------------------------------------------------------- usable servers
 

@@ -12,8 +12,8 @@ from random import SystemRandom
 
 from wraft.transport.common import ConnectionSettings, PeerStats
 from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
-from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.mesh import Mesh
 from wraft.transport.webrtc.mesh.peers import Peering, WebRTCConnection
 from wraft.transport.webrtc.signalling.addresses import (

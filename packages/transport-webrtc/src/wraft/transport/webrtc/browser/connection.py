@@ -14,8 +14,9 @@ import msgspec
 from pyodide.ffi import JsException, to_js
 
 from wraft.transport.common.peer_protocol import LOW_THRESHOLD
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers, frames
-from wraft.transport.webrtc.ice import IceServer, NetworkPath, explain_turn_error, path_of
+from wraft.transport.webrtc.ice import NetworkPath, explain_turn_error, path_of
 from wraft.transport.webrtc.mesh.peers import Peering
 from wraft.transport.webrtc.signalling.signals import Candidate
 

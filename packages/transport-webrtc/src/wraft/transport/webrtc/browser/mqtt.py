@@ -15,6 +15,7 @@ import js
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
+from wraft.transport.common.browser import BrowserCipher
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerRejected, BrokerSocket, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress
@@ -22,21 +23,6 @@ from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _KEEP_ALIVE = 20
 """Seconds between two pings. After one and a half of them the broker publishes the last will."""
-
-_make_cipher: Callable[[object], Any] = run_js("""async (bytes) => {
-  const key = await crypto.subtle.importKey("raw", bytes, "AES-GCM", false, ["encrypt", "decrypt"]);
-  const options = (iv, additionalData) => ({ name: "AES-GCM", iv, additionalData });
-  return {
-    async encrypt(data, context) {
-      const nonce = crypto.getRandomValues(new Uint8Array(12));
-      const sealed = await crypto.subtle.encrypt(options(nonce, context), key, data);
-      return new Blob([nonce, sealed]).arrayBuffer();
-    },
-    decrypt(data, context) {
-      return crypto.subtle.decrypt(options(data.slice(0, 12), context), key, data.slice(12));
-    },
-  };
-}""")
 
 _load_client: Callable[[], Any] = run_js("""(() => {
   let [module, failures] = ["mqtt", 0];
@@ -84,22 +70,6 @@ def open_broker_socket(address: str, cluster_key: str, owner: SocketOwner) -> Br
     return BrokerSocket(address, cluster_key, owner, _Platform(), on_closing=lambda _: None)
 
 
-class _Cipher:
-    def __init__(self, cipher: Any) -> None:
-        self._cipher = cipher
-
-    async def encrypt(self, data: bytes, context: bytes) -> bytes:
-        sealed = await self._cipher.encrypt(to_js(data), to_js(context))
-        return bytes(sealed.to_bytes())
-
-    async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
-        try:
-            opened = await self._cipher.decrypt(to_js(data), to_js(context))
-        except JsException:
-            return None
-        return bytes(opened.to_bytes())
-
-
 class _BrokerConnection:
     def __init__(self, client: Any) -> None:
         self._client = client
@@ -119,14 +89,13 @@ class _BrokerConnection:
 class _Platform:
     """The MQTT `Platform` for this environment."""
 
-    async def make_cipher(self, key: bytes) -> _Cipher:
-        try:
-            return _Cipher(await _make_cipher(to_js(key)))
-        except JsException as error:
+    def make_cipher(self, key: bytes) -> BrowserCipher:
+        if not getattr(js.crypto, "subtle", None):
             raise BrokerRejected(
                 "This browser supports encryption only on https:// pages and localhost, so it"
                 " cannot use an MQTT broker here."
-            ) from error
+            )
+        return BrowserCipher(key)
 
     @asynccontextmanager
     async def connect(

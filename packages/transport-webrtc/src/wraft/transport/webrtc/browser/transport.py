@@ -7,9 +7,10 @@ from typing import Any
 import js
 from pyodide.ffi import JsException, create_proxy
 
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers
-from wraft.transport.webrtc.ice import IceServer, NetworkPath
+from wraft.transport.webrtc.ice import NetworkPath
 from wraft.transport.webrtc.mesh.peers import Peering
 from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
 from wraft.transport.webrtc.transport import MeshTransport

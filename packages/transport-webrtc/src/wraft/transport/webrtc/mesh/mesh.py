@@ -6,11 +6,12 @@ No I/O and no clock: the transport opens the sockets and connections, and wakes 
 from collections.abc import Callable, Iterable, Sequence
 from random import Random
 
-from wraft.transport.common import ConnectionSettings, LossReason, PeerStats
+from wraft.transport.common import ConnectionSettings, LossReason, PeerStats, signalling
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence, IncarnationHistory
 from wraft.transport.common.framing import Incarnation
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.events import (
     IntroducerState,
     IntroducerStatus,
@@ -20,18 +21,13 @@ from wraft.transport.webrtc.events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc.ice import IceServer, usable_servers
+from wraft.transport.webrtc.ice import usable_servers
 from wraft.transport.webrtc.mesh import negotiation
 from wraft.transport.webrtc.mesh.negotiation import MAX_PEERS, Negotiator, Stage
 from wraft.transport.webrtc.mesh.peers import Connect, Peering, WebRTCConnection, WebRTCPeers
 from wraft.transport.webrtc.signalling import frames
 from wraft.transport.webrtc.signalling.client import IntroducerClient
-from wraft.transport.webrtc.signalling.signals import (
-    Authenticator,
-    Wanted,
-    read_body,
-    write_body,
-)
+from wraft.transport.webrtc.signalling.signals import Authenticator, Wanted, read_body, write_body
 
 _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
@@ -200,26 +196,26 @@ class Mesh:
 
     # ------------------------------------------------------------------ reports of the introducers
 
-    def _on_frame(self, introducer: IntroducerClient, frame: frames.ServerFrame) -> None:
+    def _on_frame(self, introducer: IntroducerClient, frame: signalling.ServerFrame) -> None:
         now, room = self._clock(), self._room
         match frame:
-            case frames.Welcome(members, ice_servers):
+            case signalling.Welcome(members, ice_servers):
                 self._named_ice_servers[introducer] = ice_servers
                 peers = [peer for peer in members if room.add(introducer, peer)]
                 for peer in peers:
                     self._callbacks.emit(PeerJoined(peer))
                 self._execute(self._negotiator.on_found(now, peers))
                 self._request_offers(peers)
-            case frames.IceServers(ice_servers):
+            case signalling.NewIceServers(ice_servers):
                 self._named_ice_servers[introducer] = ice_servers
-            case frames.Joined(peer):
+            case signalling.Joined(peer):
                 if room.add(introducer, peer):
                     self._callbacks.emit(PeerJoined(peer))
                     self._execute(self._negotiator.on_joined(now, peer))
-            case frames.Left(peer, reason):
+            case signalling.Left(peer, reason):
                 if room.remove(introducer, peer):
                     self._on_left(now, peer, reason)
-            case frames.Signal(sender, body):
+            case signalling.RelayedSignal(sender, body):
                 room.add(introducer, sender)
                 self._on_signal(now, sender, body)
 

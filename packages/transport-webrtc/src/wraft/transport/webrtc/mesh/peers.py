@@ -20,8 +20,8 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Comparison, Fence
 from wraft.transport.common.peer_protocol import LEAVING, Channel, PeerProtocol
 from wraft.transport.common.peer_table import PeerTable
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.events import TransportEvent
-from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.negotiation import Negotiator
 from wraft.transport.webrtc.signalling.signals import Candidate
 

@@ -12,6 +12,8 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
+from wraft.transport.common.cipher import Cipher, seal, unseal
+from wraft.transport.common.signalling import Rejection
 from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish, RoomKeys
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress, parse_broker_address
 from wraft.transport.webrtc.signalling.frames import SocketOwner
@@ -77,7 +79,7 @@ class BrokerSocket:
             if isinstance(join, str):
                 await self._use_broker(join)
         except BrokerRejected as error:
-            self._report(_refused(str(error)))
+            self._report(msgspec.json.encode(Rejection("broker", str(error), fatal=True)).decode())
         except OSError:
             pass  # it closed, or could not be opened
         except Exception:
@@ -87,7 +89,7 @@ class BrokerSocket:
             self._owner.on_closed()
 
     async def _use_broker(self, join: str) -> None:
-        cipher = await self._platform.make_cipher(self._keys.message_key)
+        cipher = self._platform.make_cipher(self._keys.message_key)
         connection_name = secrets.token_hex(8)
         servers = self._address.ice_servers
         room = BrokerRoom(join, self._keys, connection_name, ice_servers=servers)
@@ -128,7 +130,8 @@ class BrokerSocket:
             return room.on_frame(time.monotonic(), event)
         data: bytes | None = event.payload
         if data:
-            data = await cipher.decrypt(data, event.topic.encode())
+            opened = await unseal(cipher, [(data, event.topic.encode())])
+            data = None if opened is None else opened[0]
         now = time.monotonic()
         if data is None:
             return room.on_forged(now, event.topic, retained=event.retained)
@@ -141,7 +144,7 @@ class BrokerSocket:
             if not isinstance(action, Publish):
                 self._report(action.text)
             elif action.payload:
-                sealed = await cipher.encrypt(action.payload, action.topic.encode())
+                [sealed] = await seal(cipher, [(action.payload, action.topic.encode())])
                 await connection.publish(msgspec.structs.replace(action, payload=sealed))
             else:
                 await connection.publish(action)
@@ -149,11 +152,6 @@ class BrokerSocket:
     def _report(self, frame: str) -> None:
         if not self._is_closing:
             self._owner.on_received(frame)
-
-
-def _refused(message: str) -> str:
-    refusal = {"type": "refused", "code": "broker", "message": message, "fatal": True}
-    return msgspec.json.encode(refusal).decode()
 
 
 # ------------------------------------------------------------------------- what a platform provides
@@ -184,20 +182,10 @@ class BrokerConnection(Protocol):
         """Publish a message, after those before it."""
 
 
-class Cipher(Protocol):
-    """AES-256-GCM with one key. The random nonce of 12 bytes comes before the encrypted data."""
-
-    async def encrypt(self, data: bytes, context: bytes) -> bytes:
-        """Encrypt data, and authenticate it together with its context."""
-
-    async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
-        """Decrypt data. None: it was not encrypted with this key and context."""
-
-
 class Platform(Protocol):
     """A browser, or a process. Its methods raise `OSError` if the connection fails."""
 
-    async def make_cipher(self, key: bytes) -> Cipher:
+    def make_cipher(self, key: bytes) -> Cipher:
         """Make a cipher.
 
         :raises BrokerRejected: this platform has none

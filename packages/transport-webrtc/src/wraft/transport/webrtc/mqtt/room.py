@@ -29,8 +29,16 @@ import msgspec
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.common.member_id import MemberId
-from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.signalling.frames import PROTOCOL
+from wraft.transport.common.signalling import (
+    IceServer,
+    Joined,
+    Left,
+    Pong,
+    Rejection,
+    RelayedSignal,
+    ServerFrame,
+    Welcome,
+)
 
 _ANSWER_TIMEOUT = 15.0
 """Seconds that a member has to answer before it is considered gone."""
@@ -161,8 +169,7 @@ class BrokerRoom:
                 return [self._message_to(to, asks=asks, body=body)]
             case {"type": "signal", "to": str(to)}:
                 message = f"There is no other member {to} in this room."
-                refusal = {"code": "unknown_peer", "message": message, "fatal": False}
-                return [_report("refused", **refusal)]
+                return [_report(Rejection("unknown_peer", message, fatal=False))]
             case {"type": "ping"}:
                 return [Publish(self._keys.inbox(self._member), b"")]
         return []
@@ -174,7 +181,7 @@ class BrokerRoom:
         :param retained: it was published before this member subscribed
         """
         if not data and topic == self._keys.inbox(self._member):
-            return [_report("pong")] if self._has_sent_welcome else []
+            return [_report(Pong())] if self._has_sent_welcome else []
         if not data:
             return self._on_deleted(now, topic)
         message = decode(data)
@@ -203,13 +210,13 @@ class BrokerRoom:
         self._peers[member] = _Peer(message.connection, now, answer_by)
         actions: list[Action] = []
         if self._has_sent_welcome:
-            actions += [_report("joined", member=member)] if is_new else []
+            actions += [_report(Joined(member))] if is_new else []
         elif not retained:
             actions.append(self._welcome())  # it answers, so all presences have arrived before
         if not retained and (is_new or message.asks):
             actions.append(self._message_to(member))
         if message.body is not None:
-            actions.append(_report("signal", sender=member, body=message.body))
+            actions.append(_report(RelayedSignal(member, message.body)))
         return actions
 
     def _on_own_message(self, now: float, message: Message, *, retained: bool) -> list[Action]:
@@ -226,7 +233,7 @@ class BrokerRoom:
         # Both would get every signal, and answer it.
         self._is_replaced = True
         text = "This member has reconnected, so this older connection was closed."
-        return [_report("refused", code="replaced", message=text, fatal=True)]
+        return [_report(Rejection("replaced", text, fatal=True))]
 
     def _on_deleted(self, now: float, topic: str) -> list[Action]:
         if topic == self._keys.presence(self._member):
@@ -238,7 +245,7 @@ class BrokerRoom:
 
     def _remove(self, member: str, reason: str) -> list[Action]:
         del self._peers[member]
-        return [_report("left", member=member, reason=reason)] if self._has_sent_welcome else []
+        return [_report(Left(member, reason))] if self._has_sent_welcome else []
 
     # ------------------------------------------------------------------------------- this member
 
@@ -267,8 +274,7 @@ class BrokerRoom:
     def _welcome(self) -> Action:
         self._has_sent_welcome = True
         self._welcome_at = None
-        members, servers = list(self._peers), self._ice_servers
-        return _report("welcome", protocol=PROTOCOL, members=members, ice_servers=servers)
+        return _report(Welcome(list(self._peers), list(self._ice_servers)))
 
     def _presence(self, *, asks: bool = False) -> Publish:
         return Publish(self._keys.presence(self._member), self._encode(asks=asks), retain=True)
@@ -280,8 +286,8 @@ class BrokerRoom:
         return encode(Message(self._member, self._connection, asks, body))
 
 
-def _report(kind: str, **fields: Any) -> Report:
-    return Report(msgspec.json.encode({"type": kind, **fields}).decode())
+def _report(frame: ServerFrame) -> Report:
+    return Report(msgspec.json.encode(frame).decode())
 
 
 # ----------------------------------------------------------------------------------------- messages

@@ -12,7 +12,7 @@ from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
 from aiortc.sdp import candidate_from_sdp
 
 from wraft.transport.common.peer_protocol import LOW_THRESHOLD
-from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.mesh.peers import Peering
 from wraft.transport.webrtc.native.corrections import (
     CorrectedAssociation,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import secrets
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import ExitStack, asynccontextmanager
 from functools import partial
@@ -12,10 +11,9 @@ from typing import Any
 
 import aiomqtt
 from aiomqtt.exceptions import MqttConnectError
-from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from wraft.transport.common.dialing import loopback_address
+from wraft.transport.common.native import NativeCipher
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerRejected, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress
@@ -26,30 +24,12 @@ _TIMEOUT = 5.0
 """Seconds for each answer of the broker."""
 _MAX_WAITING = 1000
 """Messages of the broker that are not read yet. The library drops others."""
-_NONCE = 12
 _FAILED = 128
 """From this code on, a subscription was refused."""
 
 # The library warns of each message that it drops, and a hostile broker can send any number.
 _logger = logging.getLogger("wraft.transport.webrtc.aiomqtt")
 _logger.setLevel(logging.ERROR)
-
-
-class NativeCipher:
-    """A `Cipher` based on `cryptography`."""
-
-    def __init__(self, key: bytes) -> None:
-        self._aes = AESGCM(key)
-
-    async def encrypt(self, data: bytes, context: bytes) -> bytes:
-        nonce = secrets.token_bytes(_NONCE)
-        return nonce + self._aes.encrypt(nonce, data, context)
-
-    async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
-        try:
-            return self._aes.decrypt(data[:_NONCE], data[_NONCE:], context)
-        except (InvalidTag, ValueError):
-            return None
 
 
 class _BrokerConnection:
@@ -68,7 +48,7 @@ class _BrokerConnection:
 class NativePlatform:
     """The MQTT `Platform` for this environment."""
 
-    async def make_cipher(self, key: bytes) -> NativeCipher:
+    def make_cipher(self, key: bytes) -> NativeCipher:
         return NativeCipher(key)
 
     @asynccontextmanager

@@ -7,19 +7,18 @@ import asyncio
 import logging
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Any
 
-from wraft.transport.common.dialing import loopback_address
-from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.common.signalling import IceServer
 from wraft.transport.webrtc.mesh.peers import Peering
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
 from wraft.transport.webrtc.transport import MeshTransport
 
 try:
-    from websockets.asyncio.client import ClientConnection, connect
+    from websockets.asyncio.client import ClientConnection
     from websockets.exceptions import ConnectionClosed, WebSocketException
 
+    from wraft.transport.common.native import connect_websocket
     from wraft.transport.webrtc.native.connection import NativeConnection
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]
@@ -56,9 +55,7 @@ class NativeTransport(MeshTransport):
 _CLOSE_TIMEOUT = 1.0
 """Seconds for the last frames and the closing handshake."""
 
-# At level DEBUG the library logs every frame, and the content of signals must not get into a log.
-_logger = logging.getLogger("wraft.transport.webrtc.websockets")
-_logger.setLevel(logging.WARNING)
+_logger = logging.getLogger("wraft.transport.webrtc")
 
 
 class NativeSocket:
@@ -101,18 +98,8 @@ class NativeSocket:
         await asyncio.wait({self._task})
 
     async def _run(self) -> None:
-        host = loopback_address(self._url)
-        # The library takes `host=None` for this machine, whatever the URL says.
-        options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
         try:
-            async with connect(
-                self._url,
-                **options,
-                compression=None,
-                close_timeout=_CLOSE_TIMEOUT,
-                ping_interval=None,  # `IntroducerClient` sends the pings.
-                logger=_logger,
-            ) as websocket:
+            async with connect_websocket(self._url, close_timeout=_CLOSE_TIMEOUT) as websocket:
                 self._websocket = websocket
                 await self._use(websocket)
         except (OSError, ValueError, WebSocketException):

@@ -12,22 +12,11 @@ from wraft.transport.webrtc.signalling.addresses import (
     parse_broker_address,
     public_address,
 )
-from wraft.transport.webrtc.signalling.frames import (
-    PROTOCOL,
-    RETRY_SOON,
-    Rejection,
-    ServerFrame,
-    Welcome,
-    decode,
-)
+from wraft.transport.webrtc.signalling.frames import RETRY_SOON, decode
 
 __all__ = [
     "ADDRESS_DESCRIPTION",
-    "PROTOCOL",
     "RETRY_SOON",
-    "Rejection",
-    "ServerFrame",
-    "Welcome",
     "address_for_room",
     "address_with_token",
     "decode",

@@ -11,6 +11,7 @@ import msgspec
 
 from wraft.transport.common import retry_delay
 from wraft.transport.common.peer_protocol import Liveness, Verdict
+from wraft.transport.common.signalling import PROTOCOL, Rejection, ServerFrame, Welcome
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRejected,
@@ -22,13 +23,9 @@ from wraft.transport.webrtc.events import (
 from wraft.transport.webrtc.signalling.addresses import address_for_room, public_address
 from wraft.transport.webrtc.signalling.frames import (
     MAX_FRAME_LENGTH,
-    PROTOCOL,
     RETRY_SOON,
     OpenSocket,
-    Rejection,
-    ServerFrame,
     Socket,
-    Welcome,
     decode,
 )
 
