@@ -7,14 +7,14 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member believes any server that claims to be a keeper",
         "test_no_reply_of_an_unnamed_keeper_changes_a_member",
-        "core/consensus/extensions/fetching.py",
+        "core/consensus/fetching.py",
         "if keepers.is_unnamed(raft, keeper):",
         "if False:",
     ),
     Mutant(
         "a member takes a signed log that is behind its own",
         "test_a_former_keeper_cannot_return_by_replaying_the_entry_that_named_it",
-        "core/consensus/extensions/fetching.py",
+        "core/consensus/fetching.py",
         " and end > (raft.log.last_term, raft.log.last_index)",
         "",
     ),
@@ -199,8 +199,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "two leaders of a kept cluster can have the same term",
         "test_a_keeper_cannot_join_two_histories",
-        "core/consensus/extensions/keepers.py",
-        " | self.random_part",
+        "core/consensus/state.py",
+        " | self.keepers.random_part",
         "",
     ),
     Mutant(
@@ -213,7 +213,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member ignores the term of a keeper's last committed entry",
         "test_a_member_notices_a_second_history_that_is_shorter_than_its_own",
-        "core/consensus/extensions/fetching.py",
+        "core/consensus/fetching.py",
         "(reply.commit_index, reply.commit_term),",
         "",
     ),

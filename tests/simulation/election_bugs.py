@@ -129,8 +129,8 @@ ELECTION_BUGS = (
     ),
     Bug(
         "followers of an idle leader do not wait longer",
-        "extra_timeout",
-        "raft.config.election_timeout if",
+        "_idle_allowance",
+        "self.config.election_timeout if",
         "0.0 if",
         (),
         shown_by="test_followers_of_an_idle_leader_wait_for_two_more_election_timeouts",

@@ -7,7 +7,7 @@ from msgspec import Struct
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Write
-from wraft.core.consensus.extensions.amnesia import Amnesia
+from wraft.core.consensus.extension_state import Amnesia
 from wraft.core.consensus.log import Log
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import Leadership

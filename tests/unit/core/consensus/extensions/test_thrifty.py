@@ -17,14 +17,9 @@ from tests.unit.core.thrifty import (
 )
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import (
-    Output,
-    PeersChanged,
-    Proposed,
-    ReadRequested,
-    Unreachable,
-)
-from wraft.core.consensus.extensions.thrifty import TOLERANCE, ResponseTime
+from wraft.core.consensus.effects import Output, PeersChanged, Proposed, ReadRequested, Unreachable
+from wraft.core.consensus.extension_state import ResponseTime
+from wraft.core.consensus.extensions.thrifty import TOLERANCE
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply
 

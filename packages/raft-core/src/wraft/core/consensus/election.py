@@ -96,7 +96,7 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
     if not others:
         return
     log = raft.log
-    term = raft.keepers.next_term(raft) if pre else raft.term
+    term = raft.next_term() if pre else raft.term
     message = RequestVote(term, log.last_index, log.last_term, pre, transfer)
     raft.send(others, message, durable=not pre)
 
@@ -112,7 +112,7 @@ def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
     if raft.candidacy is None or raft.role is not wanted:
         return
     amnesia.note_recovering(raft, sender, recovering=message.recovering)
-    if message.pre and message.granted and message.term != raft.keepers.next_term(raft):
+    if message.pre and message.granted and message.term != raft.next_term():
         return
     count_vote(raft, raft.candidacy, sender, granted=message.granted)
 

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from wraft.core.config import Config
 from wraft.core.consensus import (
     election,
+    fetching,
     follower,
     leader,
     reads,
@@ -41,15 +42,8 @@ from wraft.core.consensus.effects import (
     Unreachable,
     Write,
 )
-from wraft.core.consensus.extensions import (
-    amnesia,
-    clones,
-    fetching,
-    idle_heartbeats,
-    keepers,
-    lagging,
-    state_versions,
-)
+from wraft.core.consensus.extension_state import Versions
+from wraft.core.consensus.extensions import amnesia, clones, keepers, state_versions
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.state import RaftState
@@ -120,12 +114,8 @@ class Raft(RaftState):
         releases: tuple[Release, ...] = (),
         app: str = "",
     ) -> None:
-        self.amnesia = amnesia.Amnesia()
-        self.idleness = idle_heartbeats.Idleness()
-        self.keepers = keepers.Keepers()
-        self.lagging = lagging.Lagging()
-        self.versions = state_versions.Versions(state_version, releases)
-        super().__init__(config, restored, rng=rng, now=now, app=app)
+        versions = Versions(state_version, releases)
+        super().__init__(config, restored, rng=rng, now=now, app=app, versions=versions)
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:

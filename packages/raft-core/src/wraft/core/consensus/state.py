@@ -8,13 +8,21 @@ from collections import deque
 from collections.abc import Sequence
 from math import inf
 from random import Random
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec import Struct, field
 
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Send
+from wraft.core.consensus.extension_state import (
+    Amnesia,
+    FastQuorum,
+    Idleness,
+    Keepers,
+    Lagging,
+    Versions,
+)
 from wraft.core.consensus.log import (
     EncodedSnapshot,
     IncomingSnapshot,
@@ -29,6 +37,7 @@ from wraft.core.types import (
     CONFIGURATION,
     FOLLOWER,
     LEADER,
+    RANDOM_BITS,
     Entry,
     Index,
     NodeId,
@@ -48,14 +57,6 @@ from wraft.core.wire.messages import (
     OperationReply,
     TransferRequest,
 )
-
-if TYPE_CHECKING:
-    from wraft.core.consensus.extensions.amnesia import Amnesia
-    from wraft.core.consensus.extensions.idle_heartbeats import Idleness
-    from wraft.core.consensus.extensions.keepers import Keepers
-    from wraft.core.consensus.extensions.lagging import Lagging
-    from wraft.core.consensus.extensions.state_versions import Versions
-    from wraft.core.consensus.extensions.thrifty import FastQuorum
 
 
 class RaftState:
@@ -77,15 +78,15 @@ class RaftState:
         "voted_for", "wants_snapshot",
     )  # fmt: skip
 
-    # The state of each extension. ``Raft`` creates it, because the extensions import this module.
-    amnesia: "Amnesia"
-    idleness: "Idleness"
-    keepers: "Keepers"
-    lagging: "Lagging"
-    versions: "Versions"
-
     def __init__(  # noqa: PLR0915 - all of the state, in one place
-        self, config: Config, restored: Restored, *, rng: Random, now: float, app: str
+        self,
+        config: Config,
+        restored: Restored,
+        *,
+        rng: Random,
+        now: float,
+        app: str,
+        versions: Versions,
     ) -> None:
         self.config = config
         self.rng = rng
@@ -160,6 +161,13 @@ class RaftState:
         self.log_summaries: dict[NodeId, LogSummary] = {}
         """The replies to a log survey (``membership.bootstrap``). A new leader clears them."""
 
+        # Extensions.
+        self.amnesia = Amnesia()
+        self.idleness = Idleness()
+        self.keepers = Keepers()
+        self.lagging = Lagging()
+        self.versions = versions
+
         # The election timer.
         self.leader_heard = -inf
         self.election_deadline = now
@@ -223,11 +231,19 @@ class RaftState:
         self.reset_election_timer()
         return self.candidacy
 
+    def next_term(self) -> Term:
+        """Return the term of this member's next election (see ``extensions.keepers``)."""
+        if not self.configuration.keepers:
+            return self.term + 1
+        if self.keepers.random_part is None:
+            self.keepers.random_part = self.rng.getrandbits(RANDOM_BITS)
+        return ((self.term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.keepers.random_part
+
     def become_candidate(self) -> None:
         """Start a new term and vote for this member. Its vote counts once it is durable."""
         self.role = Role.CANDIDATE
         self.leader = None
-        self.term = self.keepers.next_term(self)
+        self.term = self.next_term()
         self.vote_for(self.node_id)
         self.candidacy = Candidacy({}, self.pending_writes.last_write + 1)
 
@@ -280,11 +296,16 @@ class RaftState:
         timeout = self.config.election_timeout
         self.election_deadline = self.now + (timeout + timeout * self.rng.random())
         if self.idleness.is_idle:
-            self.election_deadline += self.idleness.extra_timeout(self)
+            self.election_deadline += self._idle_allowance()
 
     def leader_timeout(self) -> float:
         """Return how long a leader and its followers wait to hear from each other."""
-        return self.config.election_timeout + self.idleness.extra_timeout(self)
+        return self.config.election_timeout + self._idle_allowance()
+
+    def _idle_allowance(self) -> float:
+        """Return how much longer an idle leader and its followers wait for each other."""
+        is_idle = self.idleness.is_idle and self.leader is not None
+        return 2 * self.config.election_timeout if is_idle else 0.0
 
     def has_other_leader(self, sender: NodeId) -> bool:
         """Whether the sender cannot be the leader of this term, because another member is."""
@@ -467,7 +488,7 @@ class Leadership(Struct, kw_only=True):
     """How much of the log each other member has."""
     max_match_index: Index = 0
     """An upper bound on every peer's ``match_index``."""
-    thrifty: "FastQuorum | None" = None
+    thrifty: FastQuorum | None = None
     """None unless new entries go to a fast quorum first (``extensions.thrifty``)."""
 
     # Proposals.

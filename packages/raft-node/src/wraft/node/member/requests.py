@@ -9,9 +9,21 @@ import asyncio
 import logging
 import os
 import time
+from collections.abc import Awaitable
 from functools import reduce
 from operator import or_
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, Generic, TypeVar, get_args
+from pathlib import Path
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    ClassVar,
+    Final,
+    Generic,
+    Protocol,
+    TypeVar,
+    get_args,
+)
 
 import msgspec
 
@@ -23,24 +35,23 @@ from wraft.core import (
     RaftError,
     Status,
     Stopped,
+    Transport,
 )
 from wraft.core.checks import printable
 from wraft.core.clients import Count
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import journal_bytes
 from wraft.node.errors import ExitCode, NodeError, PermissionDenied, RequestFailed
-from wraft.node.member.network import for_operator, probe_addresses
+from wraft.node.member.network import IntroducerTransport, for_operator, probe_addresses
 from wraft.node.service.rights import Caller, Guard, Rights, session_name
-from wraft.node.service.tokens import TokenInfo
+from wraft.node.service.tokens import TokenInfo, Tokens
 from wraft.transport.common import AddressReport, PeerStats
 from wraft.transport.common.decoding import JsonDecoder
-from wraft.transport.keeper import KeeperInfo, OtherCopy
+from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
 from wraft.transport.webrtc import IntroducerStatus
 
 if TYPE_CHECKING:
-    from wraft.node.member.member import Member
-
-    AnyMember = Member[Any]
+    from wraft.core import Node
 
 Result = TypeVar("Result")
 Seconds = Annotated[float, msgspec.Meta(ge=0)]
@@ -49,6 +60,25 @@ Seconds = Annotated[float, msgspec.Meta(ge=0)]
 _POLL_INTERVAL: Final = 0.01
 
 _log = logging.getLogger("wraft.node")
+
+
+class AnyMember(Protocol):
+    """What requests use of a `Member`. A client imports this module, but not the member's code."""
+
+    node: Node[Any]
+    tokens: Tokens
+    transport: Transport
+    command_type: Any
+    state_reference: str
+    data_directory: Path | None
+    started: float
+
+    @property
+    def introducer_transport(self) -> IntroducerTransport | None: ...
+    @property
+    def keeper_transport(self) -> KeeperTransport | None: ...
+    def peer_stats(self) -> dict[NodeId, PeerStats]: ...
+    def init(self, *, alone: bool, by: str, timeout: float) -> Awaitable[str]: ...
 
 
 class Request(msgspec.Struct, Generic[Result], frozen=True, tag=True):

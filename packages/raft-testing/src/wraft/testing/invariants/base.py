@@ -9,7 +9,7 @@ from typing import ClassVar, Protocol
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Output
-from wraft.core.consensus.extensions.amnesia import Amnesia
+from wraft.core.consensus.extension_state import Amnesia
 from wraft.core.consensus.log import Log, Snapshot, decode_snapshot
 from wraft.core.consensus.state import Leadership
 from wraft.core.types import CONFIGURATION, Entry, Index, NodeId, Role, Term

@@ -16,41 +16,12 @@ The member thus has everything that it may have acknowledged before it votes aga
 acknowledgements in the new epoch count normally, because all entries up to the goal are committed.
 """
 
-from msgspec import Struct
-
 from wraft.core.consensus.extensions import clones
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import Index, NodeId
+from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered, RequestVote, SnapshotReply, VoteReply
 from wraft.core.wire.records import Incarnation
-
-
-class Amnesia(Struct):
-    """What a member knows about lost records: its own, and those of its peers."""
-
-    recovering: bool = False
-    """This member may lack entries that it acknowledged. It does not vote until it has them."""
-    memory_epoch: int = 0
-    """How often this member may have lost records."""
-    start: int = 0
-    """How often it was started; 0 if the transport does not count that."""
-    nonces: tuple[str, ...] = ()
-    """One random value for each of its latest starts, the current one last."""
-    newest_configuration: Index = 0
-    """The index of the newest configuration before this start. That entry may have been lost."""
-    recovered_alone: bool = False
-    """It recovered at its start, without a leader, because it is the cluster's only member."""
-    recovering_members: set[NodeId] = set()
-    """The peers that are recovering. Only a leader or a candidate learns of them."""
-    memory_epochs: dict[NodeId, int] = {}
-    """The highest memory epoch of each peer that ever recovered."""
-    goals: dict[NodeId, Index] = {}
-    """The index that each peer must reach before it votes, should it be recovering."""
-
-    def forget_peers(self) -> None:
-        """Forget which peers are recovering, because they now report to another leader."""
-        self.recovering_members.clear()
 
 
 def on_start(raft: RaftState, incarnation: Incarnation) -> None:

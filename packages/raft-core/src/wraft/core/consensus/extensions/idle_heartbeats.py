@@ -17,33 +17,14 @@ This is safe, because members only wait longer:
 - Check-quorum allows for the longer silence, including just after it ends (``leader``).
 """
 
-from math import inf
 from typing import Final
-
-from msgspec import Struct
 
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import Index
 from wraft.core.wire.messages import AppendEntries
 
 INTERVAL: Final = 1.0
 """An idle leader's heartbeat interval, as a fraction of ``election_timeout``."""
-
-
-class Idleness(Struct):
-    """Whether the leader is idle, as far as this member knows. Only a leader uses the rest."""
-
-    is_idle: bool = False
-    last_active: float = -inf
-    """When the log last grew or the set of peers last changed."""
-    last_active_index: Index = 0
-    busy_since: float = -inf
-    """When this leader last stopped being idle."""
-
-    def extra_timeout(self, raft: RaftState) -> float:
-        """Return how much longer an idle leader and its followers wait for each other."""
-        return 2 * raft.config.election_timeout if self.is_idle and raft.leader is not None else 0.0
 
 
 def on_append_entries(raft: RaftState, message: AppendEntries) -> None:

@@ -10,72 +10,21 @@ finds a conflict with one of its committed entries stops with ``Diverged``.
 """
 
 from collections.abc import Iterator
-from math import inf
 from typing import Final
 
-from msgspec import Struct
-
-from wraft.core.consensus.log import IncomingSnapshot, Log, Snapshot
+from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import Diverged
 from wraft.core.types import GENERATION_BITS, RANDOM_BITS, Index, NodeId, Term, is_keeper
-from wraft.core.wire.messages import AppendEntries, FetchLog, SnapshotReply
+from wraft.core.wire.messages import AppendEntries, SnapshotReply
 
 ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
 """The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
 
 MAX_TERM_STARTS: Final = 256
 """How many of the newest terms a snapshot lists for comparison. They take about 4 KiB."""
-
-
-class Poll(Struct):
-    """What the keepers have replied to a member without a leader (``fetching``)."""
-
-    source: NodeId | None = None
-    """The keeper whose log this member fetches."""
-    request: FetchLog | None = None
-    advanced_at: float = -inf
-    """When the fetch began or last made progress."""
-    free: set[NodeId] = set()
-    """The keepers that hear from no leader, and whose logs are not ahead."""
-    lacking: set[NodeId] = set()
-    """The keepers that lack a committed entry."""
-
-
-class Download(Struct):
-    """The signed log of a keeper that the configuration does not name (``fetching``)."""
-
-    commit_index: Index
-    """This member's commit index when the download began."""
-    log: Log
-    """The entries after that index, or after ``snapshot``."""
-    snapshot: Snapshot | None = None
-    incoming: IncomingSnapshot | None = None
-    voters: frozenset[NodeId] = frozenset()
-    """The voters of the last configuration received."""
-
-
-class Keepers(Struct):
-    """What a member knows about keepers."""
-
-    connected: tuple[NodeId, ...] = ()
-    poll: Poll | None = None
-    """Set while this member is polling the keepers because it has no leader."""
-    downloads: dict[NodeId, Download] = {}
-    rejected_at: tuple[Term, Index] = (0, 0)
-    """The term and the commit index when a keeper last rejected this leader's entries."""
-    random_part: int | None = None
-    """Drawn once per start, so that a keeper cannot force elections until two terms are equal."""
-
-    def next_term(self, raft: RaftState) -> Term:
-        """Return the term of this member's next election."""
-        if not raft.configuration.keepers:
-            return raft.term + 1
-        if self.random_part is None:
-            self.random_part = raft.rng.getrandbits(RANDOM_BITS)
-        return ((raft.term >> RANDOM_BITS) + 1) << RANDOM_BITS | self.random_part
 
 
 def is_unnamed(raft: RaftState, peer: NodeId) -> bool:

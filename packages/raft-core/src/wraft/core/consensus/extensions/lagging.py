@@ -5,22 +5,9 @@ not replied for longer than that. Only the leader can know this. It names these 
 AppendEntries, so that all members report the same status. The algorithm does not depend on it.
 """
 
-from collections import deque
-
-from msgspec import Struct, field
-
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import Index, NodeId
+from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendEntries
-
-
-class Lagging(Struct):
-    """What a member knows about voters that lag."""
-
-    voters: tuple[NodeId, ...] = ()
-    """The lagging voters, according to the latest leader."""
-    commits: deque[tuple[float, Index]] = field(default_factory=deque)
-    """The time and the commit index of a leader's latest heartbeats."""
 
 
 def on_append_entries(raft: RaftState, message: AppendEntries) -> None:

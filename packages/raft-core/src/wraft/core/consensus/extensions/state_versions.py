@@ -25,8 +25,6 @@ If no voter can apply the entry, there is no leader. Skipping it is left to an o
 seen its result.
 """
 
-from msgspec import Struct
-
 from wraft.core.consensus.effects import ApplyFailed, Proposed
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, Release, RequestId
@@ -38,18 +36,6 @@ from wraft.core.wire.messages import (
     StateVersions,
     encode_versions,
 )
-
-
-class Versions(Struct):
-    """What this member's program can apply."""
-
-    own: int
-    """The latest version of the state that it knows."""
-    releases: tuple[Release, ...] = ()
-    """The releases that it can run. The last is its own."""
-    can_apply: bool = True
-    has_waited: bool = False
-    """It cannot apply the log, and has waited an election timeout for another member to win."""
 
 
 def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:

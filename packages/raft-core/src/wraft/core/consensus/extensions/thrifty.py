@@ -25,79 +25,16 @@ accept new entries (its window is full, it is being probed, or it needs a snapsh
 to all members immediately, until the next heartbeat chooses a new quorum.
 """
 
-from collections import defaultdict, deque
 from math import inf
 from typing import Final
 
-from msgspec import Struct, field
-
-from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.extension_state import FastQuorum
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import Index, NodeId
 
 TOLERANCE: Final = 2
 """How many times faster another quorum must be to replace the current one."""
-
-SMOOTHING: Final = 1 / 8
-"""The weight of the newest response time in the average (RFC 6298, section 2.3)."""
-
-
-class ResponseTime:
-    """The round-trip time of messages with entries, smoothed as in TCP."""
-
-    __slots__ = ("_average", "_unacknowledged")
-
-    def __init__(self) -> None:
-        self._unacknowledged: deque[tuple[Index, float]] = deque()
-        """The last index of each unacknowledged message, and when it was sent."""
-        self._average = inf
-
-    def on_sent(self, last_index: Index, now: float) -> None:
-        """Record that entries up to ``last_index`` were sent. Retransmissions are ignored."""
-        unacknowledged = self._unacknowledged
-        if not unacknowledged or unacknowledged[-1][0] < last_index:
-            unacknowledged.append((last_index, now))
-
-    def on_acknowledged(self, match_index: Index, now: float) -> None:
-        """Record that the member has all entries up to ``match_index``."""
-        unacknowledged = self._unacknowledged
-        taken = None
-        while unacknowledged and unacknowledged[0][0] <= match_index:
-            taken = now - unacknowledged.popleft()[1]
-        if taken is not None:
-            average = self._average
-            self._average = taken if average == inf else average + SMOOTHING * (taken - average)
-
-    def expected(self, now: float) -> float:
-        """Return the expected response time in seconds, or ``inf`` before the first reply.
-
-        An overdue reply counts with the time elapsed so far, because the member may be down.
-        """
-        if not self._unacknowledged:
-            return self._average
-        return max(self._average, now - self._unacknowledged[0][1])
-
-
-class FastQuorum(Struct):
-    """What a thrifty leader knows in one term."""
-
-    members: frozenset[NodeId] | None = None
-    """The quorum, which may include this leader. If None, nothing is held back."""
-    peers: frozenset[NodeId] = frozenset()
-    """The quorum without this leader."""
-    others: frozenset[NodeId] = frozenset()
-    """The peers from which new entries are held back."""
-    configuration: Configuration | None = None
-    response_times: defaultdict[NodeId, ResponseTime] = field(
-        default_factory=lambda: defaultdict(ResponseTime)
-    )
-    own_time: ResponseTime = field(default_factory=ResponseTime)
-    """How long this leader takes from an append until the entry is durable."""
-    sent_to_all: Index = 0
-    """No entry up to this index is being held back."""
-    lacks_round: frozenset[NodeId] = frozenset()
-    """The voters that have not been sent the latest read round."""
 
 
 def on_term_start(raft: RaftState, leadership: Leadership) -> None:

@@ -21,8 +21,8 @@ from typing import Final
 
 from wraft.core.consensus import election, follower, snapshots
 from wraft.core.consensus.configuration import decode_configuration
+from wraft.core.consensus.extension_state import Download, Poll
 from wraft.core.consensus.extensions import keepers
-from wraft.core.consensus.extensions.keepers import Download, Poll
 from wraft.core.consensus.log import IncomingSnapshot, Log
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.state import RaftState
