@@ -123,7 +123,7 @@ class Viewers:
         """Answer the requests that are due, and return their number."""
         position = audience.position = await self._run(room, _position)
         is_closed = position == _CLOSED
-        keeper_id = position and position[0]
+        keeper_id = position[0] if position else None
         heartbeat = _NEW_LINK if is_closed else encode_frame(frames.Copy(keeper_id, 0, 0, 0))
         now = self._loop.time()
         due: defaultdict[FetchLog, list[ViewerConnection]] = defaultdict(list)

@@ -6,7 +6,6 @@ import asyncio
 import os
 from collections import defaultdict, deque
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
-from types import TracebackType
 from typing import Final, Self
 
 from wraft.coordination.client.connection import MemberConnection
@@ -132,12 +131,7 @@ class Mirror(Mapping[str, str]):
         await self.acquire()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         """Stop following changes. The last values remain readable."""
         following, self._following = self._following, None
         if following is not None and self._process == os.getpid():

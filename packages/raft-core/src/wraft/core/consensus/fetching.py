@@ -188,7 +188,7 @@ def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None
     log, after, limit = raft.log, reply.request.after, raft.config.max_append_bytes
     if reply.chunk is not None:
         return _take_chunk(raft, keeper, reply.chunk)
-    if reply.entries and log.term_at(after) == reply.after_term is not None:
+    if reply.entries and reply.after_term is not None and log.term_at(after) == reply.after_term:
         raft.become_follower(raft.term, None)
         _merge(raft, reply.entries, reply.last_term)
         after += len(reply.entries)

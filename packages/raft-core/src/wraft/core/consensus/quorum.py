@@ -60,7 +60,7 @@ def vote_result(configuration: Configuration, votes: Mapping[NodeId, bool]) -> V
     other = _majority_vote(configuration.outgoing, votes)
     if Vote.LOST in (result, other):
         return Vote.LOST
-    return Vote.WON if result is other is Vote.WON else Vote.PENDING
+    return Vote.WON if result is Vote.WON and other is Vote.WON else Vote.PENDING
 
 
 def is_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool:

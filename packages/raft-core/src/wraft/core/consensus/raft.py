@@ -382,8 +382,9 @@ def take_output(raft: RaftState) -> Output:  # noqa: C901 - the hot path: no mor
         out.sends, raft.sends = raft.sends, []
         if write is None:
             for send in out.sends:
-                send.after = send.after and pending.last_write
-    if raft.commit_index > raft.applied_index < pending.durable_index:
+                if send.after:
+                    send.after = pending.last_write
+    if raft.applied_index < raft.commit_index and raft.applied_index < pending.durable_index:
         _take_applicable(raft, out)
     if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
         raft.incoming = None  # The entries themselves arrived before the snapshot.

@@ -291,7 +291,9 @@ def _set_order_error(place: str, found: str) -> str:
 def _postponed(
     observer: Callable[..., None] | None, later: list[Callable[[], None]]
 ) -> Callable[..., None] | None:
-    return observer and (lambda *arguments: later.append(partial(observer, *arguments)))
+    if observer is None:
+        return None
+    return lambda *arguments: later.append(partial(observer, *arguments))
 
 
 def _result(machine: _Machine, outcome: Outcome, command: object) -> object:

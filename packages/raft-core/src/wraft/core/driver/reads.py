@@ -127,7 +127,8 @@ class PendingReads(Timed):
             if any(read in self._pending for read in request.reads)
         }
         self._waiting = [read for read in self._waiting if read in self._pending]
-        self.is_ready = self.is_ready and bool(self._waiting)
+        if not self._waiting:
+            self.is_ready = False
         self._update_ready()
         self.wake_at(
             min(

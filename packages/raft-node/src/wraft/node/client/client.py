@@ -22,13 +22,7 @@ from msgspec import DecodeError
 from msgspec.structs import replace
 
 from wraft.coordination.remote import Access, Command, GetRevision, Query, with_owner
-from wraft.core import (
-    MsgpackDecoder,
-    NoLeader,
-    OutcomeUnknown,
-    Stopped,
-    errors,
-)
+from wraft.core import MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
 from wraft.core.clients import FAILED, NodeThread, Outcome
 from wraft.node.client.batches import Batches
 from wraft.node.errors import ClientRejected, NotConnected, PermissionDenied
@@ -187,12 +181,7 @@ class Client:
             raise
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         """Disconnect, giving commands in flight (such as a lock release) a second to finish."""
         with suppress(TimeoutError):
             async with asyncio.timeout(_CLOSE_TIMEOUT):

@@ -118,7 +118,7 @@ def _describe_other_clusters(status: Status) -> Finding:
 def check_states(status: Status) -> Finding:
     """Check whether the members have the same state."""
     comparison = status.comparison
-    error = comparison.error and f"Here, {comparison.error}."
+    error = f"Here, {comparison.error}." if comparison.error else ""
     if comparison.mismatch is None:
         if error:
             return Finding("states", f"They are not compared. {error}", "Fix the State.")
@@ -126,7 +126,7 @@ def check_states(status: Status) -> Finding:
             return Finding("states", "This member has not yet compared its state with another.")
         return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
     corrupt = ", ".join(comparison.corrupt_members)
-    now = corrupt and f"{corrupt} will not serve reads until repaired."
+    now = f"{corrupt} will not serve reads until repaired." if corrupt else ""
     return Finding(
         "states",
         " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),

@@ -55,7 +55,8 @@ async def bootstrap_cluster(
             "no cluster was created: this key is for a kept cluster. Run the member with --keeper "
             "URL, or use a key from `wraft new` without --kept"
         )
-    alone |= keepers is not None
+    if keepers is not None:
+        alone = True
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
     node.admin.bootstrap(await_voters=not alone, by=by)
     status = node.status()

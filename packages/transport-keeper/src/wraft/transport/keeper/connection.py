@@ -314,7 +314,8 @@ class KeeperConnection:
 
     def _update(self, **changes: object) -> None:
         before, self.info = self.info, replace(self.info, **changes)
-        self._changes += self.info != replace(before, used_bytes=self.info.used_bytes)
+        if self.info != replace(before, used_bytes=self.info.used_bytes):
+            self._changes += 1
         self._changed.set()
         self._owner.on_changed(self, before)
 

@@ -158,7 +158,8 @@ class _Follower:
                     frame = frames.decode_keeper_frame(await socket.receive())
                     deadline.reschedule(None)  # A large snapshot takes its time.
                     if isinstance(frame, frames.Rejection):
-                        self._is_replaced |= frame.reason == "new-link"
+                        if frame.reason == "new-link":
+                            self._is_replaced = True
                         return frame.printable
                     if isinstance(frame, frames.Challenge):
                         await socket.send(frames.encode_frame(watch))
@@ -282,7 +283,8 @@ class _Follower:
         current = []
         for keeper in self.keepers:
             if keeper.copy and self._agrees(keeper.copy):
-                keeper.is_caught_up |= 0 < keeper.copy.reply.commit_index <= self._viewer.index
+                if 0 < keeper.copy.reply.commit_index <= self._viewer.index:
+                    keeper.is_caught_up = True
                 current += [keeper.copy] * keeper.is_caught_up
         self._has_data |= bool(current)
         is_live = self._is_quorum(current)

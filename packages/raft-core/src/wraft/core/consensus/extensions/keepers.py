@@ -171,7 +171,8 @@ def on_snapshot_reply(raft: RaftState, progress: PeerProgress, reply: SnapshotRe
     sent = progress.snapshot or progress.upload
     if not reply.digest:
         newest = 0 if raft.snapshot is None else raft.snapshot.index
-        raft.wants_snapshot |= newest < reply.offset <= raft.applied_index
+        if newest < reply.offset <= raft.applied_index:
+            raft.wants_snapshot = True
     elif sent and sent.is_complete and sent.encoded.digest == reply.digest:
         progress.on_accepted(sent.encoded.index)
 

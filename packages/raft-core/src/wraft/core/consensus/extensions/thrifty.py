@@ -101,9 +101,9 @@ def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
     quorum: frozenset[NodeId] = frozenset()
     for half in (configuration.voters, configuration.outgoing):
         quorum = quorum.union([voter for voter in ranking if voter in half][: len(half) // 2 + 1])
-    slowest = max(map(times.__getitem__, quorum))
+    slowest = max(times[member] for member in quorum)
     if fast.members is not None:
-        present = max(map(times.__getitem__, fast.members))
+        present = max(times[member] for member in fast.members)
         if present <= TOLERANCE * slowest:
             slowest, quorum = present, fast.members
     if slowest < raft.config.heartbeat_interval:
