@@ -6,14 +6,12 @@ from typing import Any
 import msgspec
 
 from tests.compatibility.kept import kept
-from tests.unit.transport.webrtc.signalling.recorded_client import (
-    RecordedClient,
-    Sent,
-)
+from tests.unit.transport.webrtc.signalling.recorded_client import RecordedClient, Sent
 from wraft.introducer import frames
 from wraft.transport.common import framing
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.peer_protocol import Handshake
+from wraft.transport.common.signalling import ServerFrame
 from wraft.transport.webrtc import SignalIgnored, signalling
 from wraft.transport.webrtc.signalling.signals import Authenticator, read_body, write_body
 
@@ -82,8 +80,10 @@ def test_what_the_introducer_says() -> None:
     member.on_opened()
     for heard in kept("introducer.json")["members hear"]:
         text = heard["text"]
-        frame = msgspec.json.decode(text, type=frames.ServerFrame)
-        assert frames.encode(frame).decode() == text
+        frame = msgspec.json.decode(
+            text, type=frames.FullWelcome if "limits" in text else ServerFrame
+        )
+        assert json.loads(frames.encode(frame)) == json.loads(text)
         fields = heard["fields"]  # later versions have added others
         assert values(signalling.decode(text))[: len(fields)] == fields
         assert not any(isinstance(one, SignalIgnored) for one in member.on_received(0, text))

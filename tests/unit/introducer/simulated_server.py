@@ -1,7 +1,7 @@
 """An `Introducer` without sockets, and the frames that clients send."""
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from wraft.introducer.connection import ClientSocket
@@ -48,7 +48,7 @@ class SimulatedServer:
     def __init__(
         self,
         limits: Limits | None = None,
-        ice_servers: Callable[[str], tuple[IceServer, ...]] = lambda _: (),
+        ice_servers: Callable[[str], Sequence[IceServer]] = lambda _: (),
     ) -> None:
         self.now = 1000.0
         self.introducer = Introducer(limits or Limits(), ice_servers)

@@ -1,13 +1,14 @@
 import pytest
 
 from wraft.introducer.ice_servers import IceServers, turn_password
+from wraft.transport.common.signalling import IceServer
 
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 
 
 def test_a_stun_server_needs_no_credentials() -> None:
     servers = IceServers(stun_urls=("stun:stun.example.org",))
-    assert servers.for_member("a" * 16, 0.0) == ({"urls": ["stun:stun.example.org"]},)
+    assert servers.for_member("a" * 16, 0.0) == [IceServer(["stun:stun.example.org"])]
     assert servers.renew_every is None
 
 
@@ -15,9 +16,9 @@ def test_turn_credentials_name_their_expiry_and_member_and_are_renewed_in_time()
     servers = IceServers(turn_urls=URLS, turn_secret="north", turn_seconds=600.0)
     username = "1000600:aaaaaaaaaaaaaaaa"
     credential = turn_password("north", username)
-    assert servers.for_member("a" * 16, 1_000_000.5) == (
-        {"urls": list(URLS), "username": username, "credential": credential},
-    )
+    assert servers.for_member("a" * 16, 1_000_000.5) == [
+        IceServer(list(URLS), username, credential)
+    ]
     assert servers.renew_every == 300.0
 
 

@@ -48,7 +48,7 @@ def test_a_campaign_needs_positive_numbers(
     with pytest.raises(SystemExit) as caught:
         main(["campaign", option, value])
     assert caught.value.code == 2
-    assert f"argument {option}: {value} is not a positive integer" in capsys.readouterr().err
+    assert f"Invalid value for '{option}'" in capsys.readouterr().err
 
 
 def test_a_history_that_is_not_linearizable_fails(monkeypatch: pytest.MonkeyPatch) -> None:

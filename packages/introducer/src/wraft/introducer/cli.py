@@ -219,9 +219,9 @@ def _read_secret(given: Mapping[str, Any], name: str) -> str:
 
 def _address(text: str) -> tuple[str, int]:
     host, colon, port = text.rpartition(":")
-    if not colon or not host:
+    if not (colon and host and port.isdecimal()):
         raise ValueError(f"{text!r} is not an address like 127.0.0.1:9101")
-    return host.strip("[]"), PORT.convert(port, None, None)
+    return host.strip("[]"), PORT(int(port))
 
 
 def _host(text: str) -> str:

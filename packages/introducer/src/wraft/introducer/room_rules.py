@@ -12,7 +12,7 @@ Each connection, client address and room has limits of its own, so that none slo
 """
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from msgspec import Struct
 
@@ -62,7 +62,7 @@ class _Departure(Struct, frozen=True):
     reason: LeftReason
 
 
-def _no_servers(_member: str) -> list[IceServer]:
+def _no_servers(_member: str) -> Sequence[IceServer]:
     return ()
 
 
@@ -75,7 +75,7 @@ class Introducer:
     def __init__(
         self,
         limits: Limits,
-        ice_servers: Callable[[str], list[IceServer]] = _no_servers,
+        ice_servers: Callable[[str], Sequence[IceServer]] = _no_servers,
     ) -> None:
         self._limits = limits
         self._service = Service(limits)
@@ -192,7 +192,7 @@ class Introducer:
         members = [item for room in self._rooms.values() for item in room.items()]
         for member, connection in members:
             if connection.closing is None:
-                self._send(connection, encode(NewIceServers(self._ice_servers(member))))
+                self._send(connection, encode(NewIceServers(list(self._ice_servers(member)))))
         return self._take_ready()
 
     def on_closed(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
@@ -283,7 +283,7 @@ class Introducer:
         )
         return FullWelcome(
             list(members),
-            self._ice_servers(member),
+            list(self._ice_servers(member)),
             protocol=PROTOCOL,
             member=member,
             limits=limits,

@@ -242,7 +242,7 @@ class Server:
     def _metrics_page(self) -> Response:
         return page(prometheus_text(self.counts(), self.metrics), content_type=CONTENT_TYPE)
 
-    def _ice_servers_for(self, member: str) -> tuple[IceServer, ...]:
+    def _ice_servers_for(self, member: str) -> Sequence[IceServer]:
         return self._settings.ice_servers.for_member(member, time.time())
 
     def _renew_credentials_later(self) -> None:

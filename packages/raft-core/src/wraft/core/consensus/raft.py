@@ -369,7 +369,7 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
 # --- the end of a step: one write, the messages, and the entries to apply -------------------------
 
 
-def take_output(raft: RaftState) -> Output:  # noqa: C901 - the hot path: no more calls
+def take_output(raft: RaftState) -> Output:  # noqa: C901, PLR0912 - the hot path
     """Return the step's changes and the messages that its handlers queued, and clear them."""
     if raft.commit_index >= raft.uncommitted_configuration:
         raft.commit_configuration()
