@@ -1,4 +1,4 @@
-"""Programs for the work on this repository, and the harness that tests and benchmarks share.
+"""Development tools for this repository, and the harness that tests and benchmarks share.
 
 They may import all packages, and never tests or benchmarks.
 """

@@ -5,9 +5,9 @@ import io
 from PIL import Image
 from playwright.sync_api import Page, expect
 
+from tools.animation import TIMEOUT, stage
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
-from tools.moving_picture import TIMEOUT, stage
 
 
 def fill_todo(page: Page) -> None:
@@ -33,7 +33,7 @@ def fill_booking(page: Page) -> None:
 
 
 APPS = {"todo": (fill_todo, 480), "booking": (fill_booking, 440), "bench": (None, 880)}
-"""What is done in each app, and the width of its window."""
+"""The script and the window width for each app."""
 
 
 def main() -> None:

@@ -7,7 +7,7 @@
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
 #   tools/prepare.sh caddy      Caddy, for `make lan`
-#   tools/prepare.sh servers    etcd and h2load, with which a benchmark compares; nginx, Caddy, HAProxy and PostgreSQL for tests
+#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; nginx, Caddy, HAProxy and PostgreSQL for tests
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
 set -euo pipefail
@@ -94,7 +94,7 @@ with sync_playwright() as playwright:
 PYTHON
 }
 
-# Only some tests need Firefox and WebKit, and not every system has them, so a failure is no error.
+# Only some tests need Firefox and WebKit, and not every system has them, so a failure is not fatal.
 firefox() {
     [ "$(uname -s)" = Linux ] || return 0
     have firefox-esr || have firefox || install_debian firefox-esr ||

@@ -1,7 +1,7 @@
 """Checks that the core is pure: `python -m tools.purity`.
 
 With a clock, a source of random numbers, a file, a socket or an `await` of its own, the core could
-not repeat a run. So its modules import only msgspec, each other, and the part of the standard
+not reproduce a run. So its modules import only msgspec, each other, and the part of the standard
 library in `PURE`. `IMPURE` lists the exceptions.
 """
 
@@ -16,7 +16,7 @@ PURE = frozenset(
     {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
-    | {"typing_extensions"}  # for type checkers, which have it like a module of Python
+    | {"typing_extensions"}  # for type checkers, which treat it as standard library
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
 
@@ -38,13 +38,13 @@ IMPURE = (
 """The modules that are not pure. No pure module imports them."""
 
 WITH_LOGGING = ("driver.", "observability.", "state_machine.state_machine")
-"""Pure modules that may log: they call code of users, and report its errors."""
+"""Pure modules that may log: they call user code, and report its errors."""
 
 WITH_IMPORTS = ("state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_SECRETS = ("state_machine.commands",)
-"""Pure modules that draw ids for a proposer, before the command reaches the algorithm."""
+"""Pure modules that generate random ids for a proposer, before the command reaches the algorithm."""
 
 WITH_AWAIT = ("interfaces",)
 """Pure modules that may declare coroutines, which others implement."""

@@ -1,4 +1,4 @@
-"""Makes a release in this copy of the repository: `make release VERSION=1.2.3`.
+"""Makes a release in this checkout: `make release VERSION=1.2.3`.
 
 `python -m tools.release notes 1.2.3` prints the release notes.
 """

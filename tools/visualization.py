@@ -1,6 +1,6 @@
-"""Builds the visualization, a page of its own: `python -m tools.visualization build/visualization`.
+"""Builds the visualization, a standalone page: `python -m tools.visualization build/visualization`.
 
-It has no member of a cluster, so it needs neither wraft-web's shell nor an introducer. But it
+It runs no cluster member, so it needs neither wraft-web's shell nor an introducer. But it
 starts Python as all pages do, from the same files.
 """
 
@@ -43,7 +43,7 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
         house = Wheelhouse(pyodide, sources(root))
         wheels = house.collect({root / "apps/visualization" / LOCK: ["wraft-visualization"]})
         out = SiteFolder(folder.resolve())
-        # All wheels stay whole: the page shows sources of the core.
+        # Keep the sources in all wheels, because the page shows the core's code.
         app = app_program(house, "wraft-visualization", wheels)
         (config,) = write_python(out, pyodide, Program([], []), [app], is_local=True).configs
     static = write_static(out)
@@ -91,7 +91,7 @@ def write_scripts(out: SiteFolder, files: Iterable[str]) -> Iterator[str]:
 
 
 def page(**values: str) -> str:
-    """Return the HTML. It has the first picture already, since Python takes a while to start."""
+    """Return the HTML. It includes the first frame, because Python takes a while to start."""
     course = Course(next(iter(LESSONS.values())))
     values |= {
         "circle": circle(course.history.world),

@@ -1,1 +1,1 @@
-"""Builds what is published: a wheel and a source archive of each package in `packages`."""
+"""Builds a wheel and a source distribution for each package in `packages`."""

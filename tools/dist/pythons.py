@@ -1,4 +1,4 @@
-"""Finds the versions of Python that this machine has."""
+"""Finds the installed versions of Python."""
 
 from __future__ import annotations
 
@@ -29,6 +29,6 @@ def find_python(version: str) -> Path | None:
 
 
 def _works(python: Path) -> bool:
-    """Whether it starts. pyenv has scripts for versions that are not chosen, which do not."""
+    """Whether it starts. pyenv's shims for inactive versions do not."""
     command = [str(python), "-c", "import ensurepip, venv"]
     return subprocess.run(command, check=False, capture_output=True).returncode == 0

@@ -54,7 +54,7 @@ def stage(package: Path, into: Path, address: str) -> Path:
 
 
 def description(readme: str, folder: str, address: str, tag: str) -> str:
-    """Let the links of a README lead to the repository, or remove them if it has no address.
+    """Point a README's links at the repository, or remove them if it has no address.
 
     :param folder: where the README is in the repository
     """

@@ -1,1 +1,1 @@
-"""Extensions of Sphinx for the documentation site, which `docs/conf.py` names."""
+"""Sphinx extensions for the documentation site, enabled in `docs/conf.py`."""

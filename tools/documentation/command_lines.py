@@ -29,7 +29,7 @@ def write_commands(_app: Sphinx, _page: str, source: list[str]) -> None:
 
 
 def describe_subcommands() -> Iterator[str]:
-    """Make the Markdown of the subcommands for members."""
+    """Yield the Markdown for the subcommands for members."""
     yield from (_escape(EXIT_CODES), "")
     for name, command in COMMANDS.items():
         if command.reference.startswith("node."):
@@ -64,6 +64,6 @@ def _escape(text: str) -> str:
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
-    """Read the sources of all pages."""
+    """Register the extension."""
     app.connect("source-read", write_commands)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 
 
 def main() -> int:
-    """Print the broken links; return whether there are some."""
+    """Print the broken links; return whether there are any."""
     with TemporaryDirectory() as folder:
         command = [sys.executable, "-m", "sphinx", "--quiet", "--builder", "linkcheck"]
         subprocess.run(

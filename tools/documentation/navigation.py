@@ -19,6 +19,6 @@ def add_toctree(_app: Sphinx, page: str, source: list[str]) -> None:
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
-    """Read the sources of all pages."""
+    """Register the extension."""
     app.connect("source-read", add_toctree)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

@@ -14,7 +14,7 @@ PREFIX = "docs/"
 
 
 class SiteBuilder(StandaloneHTMLBuilder):
-    """The HTML builder with shorter addresses."""
+    """The HTML builder with shorter URLs."""
 
     def get_target_uri(self, docname: str, typ: str | None = None) -> str:
         return super().get_target_uri(docname.removeprefix(PREFIX), typ)

@@ -1,1 +1,1 @@
-"""Runs tests on what seems a very busy machine, so that a rare race becomes a frequent one."""
+"""Simulates a heavily loaded machine, so that rare races in tests become frequent."""

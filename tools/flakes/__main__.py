@@ -1,4 +1,4 @@
-"""Runs pytest while processes freeze and their sockets are late: ``SEED [ARGUMENT...]``.
+"""Runs pytest while processes freeze and their sockets are delayed: ``SEED [ARGUMENT...]``.
 
 The seed determines the freezes, the delays and the examples of Hypothesis. Scheduling is still up
 to the system, so a seed makes a failure likely to recur, but not certain.
@@ -17,7 +17,7 @@ from tools.harness.processes import descendants, send_signal
 
 
 def is_running(process: int) -> bool:
-    """Return whether it computes now. A process that a test has frozen must stay frozen."""
+    """Return whether it is runnable. A process that a test has frozen must stay frozen."""
     with suppress(OSError):
         return Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()[0] == "R"
     return False

@@ -1,4 +1,4 @@
 """Starts sites, introducers, browsers and X displays, for tests, benchmarks and chaos runs.
 
-What one run starts ends with it. The harness may import all packages.
+No process outlives the run that started it. The harness may import all packages.
 """

@@ -31,7 +31,7 @@ CHROMIUM_ARGUMENTS = (
 )
 
 STORAGE_TYPES = "cache_storage,cookies,file_systems,indexeddb,local_storage,service_workers"
-"""What a page can store, by the names of Chromium's DevTools."""
+"""A page's storage types, as Chromium's DevTools name them."""
 
 
 def launch_options(browser: str) -> dict[str, Any]:
@@ -80,7 +80,7 @@ class ChromiumProcess:
     def endpoint(self) -> str:
         """Wait until it accepts connections; return the address of its DevTools.
 
-        :raises RuntimeError: it ended before
+        :raises RuntimeError: it exited during startup
         """
         while self._process.poll() is None:
             if self._port_file.exists():
@@ -95,6 +95,6 @@ class ChromiumProcess:
         kill_tree(self._process)
 
     def close(self) -> None:
-        """Let it store its data and end; return when it has ended."""
+        """Shut it down gracefully, and wait for it to exit."""
         self._process.terminate()
         self._process.wait()

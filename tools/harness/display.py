@@ -1,4 +1,4 @@
-"""An X display without a screen, for browsers with real windows."""
+"""A virtual X display, for browsers with real windows."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An introducer in its own process, which can be killed and started again."""
+"""An introducer in its own process, which can be killed and restarted."""
 
 from __future__ import annotations
 
@@ -56,13 +56,13 @@ class IntroducerProcess:
         return self._process.pid
 
     def start(self, *options: str) -> None:
-        """Start it and return when it listens; do nothing if it runs.
+        """Start it unless it is running, and wait until it is listening.
 
-        :raises RuntimeError: it ended before it listened
+        :raises RuntimeError: it exited before listening
         """
         if self._process is not None:
             return
-        # The system could give a port of its own choice to another program before a restart.
+        # An ephemeral port could be assigned to another program before a restart.
         self.port = self.port or free_ports(1)[0]
         command = [
             sys.executable,
@@ -94,7 +94,7 @@ class IntroducerProcess:
             os.kill(self.pid, signal.SIGCONT)
 
     def kill(self) -> None:
-        """Kill it; its clients are not notified. Do nothing if it does not run."""
+        """Kill it; its clients are not notified. Do nothing if it is not running."""
         process, self._process = self._process, None
         if process is not None:
             kill_tree(process)

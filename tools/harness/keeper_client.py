@@ -78,7 +78,7 @@ class KeeperClient:
                 if isinstance(frame, kind):
                     return frame
                 if isinstance(frame, frames.Rejection):
-                    raise AssertionError(frame)  # noqa: TRY004  no wrong type of an argument
+                    raise AssertionError(frame)  # noqa: TRY004  not a type error
                 self.passed.append(frame)
 
     def hello(self, token: str = "", host: str | None = None) -> frames.Hello:
@@ -110,11 +110,11 @@ class KeeperClient:
         return await self.reply(FetchReply)
 
     async def post(self, message: Message) -> None:
-        """Send a request of Raft."""
+        """Send a Raft request."""
         await self.send(frames.Raft(self.keeper_id, encode_message(message, HEADER)))
 
     async def reply(self, kind: type[T]) -> T:
-        """Return the next reply of Raft, which must be of this kind."""
+        """Return the next Raft reply, which must be of this kind."""
         reply = decode_message((await self.expect(frames.Raft)).payload)
         if not isinstance(reply, kind):
             raise AssertionError(reply)  # noqa: TRY004

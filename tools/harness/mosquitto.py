@@ -1,4 +1,4 @@
-"""An MQTT broker in its own process, which can be killed and started again."""
+"""An MQTT broker in its own process, which can be killed and restarted."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
 PROGRAM = shutil.which("mosquitto") or shutil.which("mosquitto", path="/usr/sbin")
-"""Users other than root may lack the folder in which it is."""
+"""Its directory may be on the PATH of root only."""
 _TIMEOUT = 30.0
-"""Seconds until it listens. Long enough for a busy machine."""
+"""The startup timeout in seconds. Long enough for a busy machine."""
 
 
 class Mosquitto:
@@ -58,9 +58,9 @@ class Mosquitto:
         return self._process.pid
 
     def start(self) -> None:
-        """Start it, and return when it listens.
+        """Start it, and wait until it is listening.
 
-        :raises RuntimeError: it ended, or does not listen
+        :raises RuntimeError: it exited, or is not listening
         """
         end = time.monotonic() + _TIMEOUT
         while not self._try_to_start(end):
@@ -86,7 +86,7 @@ class Mosquitto:
         return False
 
     def kill(self) -> None:
-        """Kill it; its clients are not notified. Do nothing if it does not run."""
+        """Kill it; its clients are not notified. Do nothing if it is not running."""
         process, self._process = self._process, None
         if process is not None:
             kill_tree(process)

@@ -1,4 +1,4 @@
-"""Types for options of command lines. `argparse` adds the option's name to their errors."""
+"""Types for command-line options. `argparse` adds the option's name to their errors."""
 
 from __future__ import annotations
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from random import SystemRandom
 
 _PORTS = range(15_000, 32_000)
-"""The system gives none of them to an outgoing connection, or to a listener on port 0."""
+"""Outside the ephemeral range, so the system never assigns them."""
 
 
 def free_ports(count: int, host: str = "127.0.0.1") -> list[int]:

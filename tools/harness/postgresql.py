@@ -1,4 +1,4 @@
-"""A PostgreSQL server of its own for tests and benchmarks, which they can crash."""
+"""A private PostgreSQL server for tests and benchmarks, which they can crash."""
 
 import os
 import shutil
@@ -9,12 +9,12 @@ from typing import Self
 
 _FOUND = shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), default="")
 PROGRAMS = Path(_FOUND).resolve().parent if _FOUND else None
-"""The folder of its programs. Debian has it on nobody's path."""
+"""Its bin directory, which Debian does not add to PATH."""
 _TIMEOUT = 120.0
 
 
 class Postgresql:
-    """Runs during a `with` block. It listens only on a Unix socket in a folder of its own.
+    """Runs during a `with` block. It listens only on a Unix socket in a private directory.
 
     :param syncs: whether it syncs its files. Without that it still survives its own crash, and
         recovers much faster
@@ -47,7 +47,7 @@ class Postgresql:
         self._run("pg_ctl", "start", "--wait", "--log", "log", "-o", options)
 
     def crash(self) -> None:
-        """End it without a checkpoint: the next start is a recovery."""
+        """Stop it without a checkpoint, so that the next start runs crash recovery."""
         self._run("pg_ctl", "stop", "--wait", "--mode", "immediate")
 
     def new_database(self) -> str:

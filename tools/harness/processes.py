@@ -1,4 +1,4 @@
-"""Signals for a process and for everything that it has started, on Linux."""
+"""Sends signals to a process and its descendants, on Linux."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def send_signal(processes: Iterable[int], number: signal.Signals) -> int:
 
 
 def kill_tree(process: subprocess.Popen[Any]) -> None:
-    """Kill a process, started with `start_new_session`, and all that it has started.
+    """Kill a process, started with `start_new_session`, and its descendants.
 
-    Wait for its end, and close its pipes.
+    Wait for it to exit, and close its pipes.
     """
     with process:
         if process.poll() is None:
             send_signal({process.pid, *descendants(process.pid)}, signal.SIGKILL)
-        with suppress(ProcessLookupError):  # what it started meanwhile
+        with suppress(ProcessLookupError):  # children started in the meantime
             os.killpg(process.pid, signal.SIGKILL)

@@ -47,7 +47,7 @@ def release(app: Path) -> str:
 
 
 def member_hosts(port: int, count: int = 3) -> list[str]:
-    """Return host names of this machine, one per member, each of them an origin of its own."""
+    """Return host names of this machine, one per member, each a separate origin."""
     return [f"wraft{number}.localhost:{port}" for number in range(count)]
 
 

@@ -8,7 +8,7 @@ import pytest
 from wraft.cli import main
 
 
-def test_a_failed_build_prints_a_sentence_and_returns_1(
+def test_a_failed_build_prints_a_message_and_returns_1(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["web", "build", "nothing", "--out", str(tmp_path / "site")]) == 1
@@ -18,7 +18,7 @@ def test_a_failed_build_prints_a_sentence_and_returns_1(
 
 
 @pytest.mark.parametrize(
-    "option, value, sentence",
+    "option, value, message",
     [
         (
             "--introducer",
@@ -34,10 +34,10 @@ def test_a_failed_build_prints_a_sentence_and_returns_1(
     ],
 )
 def test_wrong_options_are_refused_before_the_build(
-    option: str, value: str, sentence: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    option: str, value: str, message: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["web", "build", "todo", "--out", str(tmp_path / "site"), option, value]) == 1
-    assert capsys.readouterr().err.startswith(f"wraft web: {sentence}")
+    assert capsys.readouterr().err.startswith(f"wraft web: {message}")
     assert not (tmp_path / "site").exists()
 
 

@@ -38,7 +38,7 @@ class LateSelector(selectors.EpollSelector):
             if found or not ready or timeout == 0:
                 return found
             time.sleep(0.002)
-            if timeout is not None:  # Who gives no timeout relies on a socket that is ready.
+            if timeout is not None:  # Without a timeout, the caller expects a ready socket.
                 return []
 
 

@@ -13,8 +13,10 @@ from wraft.storage.sqlite import DamageFound, check_log, inode
 
 FILE_NAME: Final = "keeper.sqlite3"
 
-_WAY_OUT: Final = "Pages can restore their data to an empty directory: see the guide 'Run a keeper'"
-_REMOVED: Final = f"its files were removed or replaced. Restart the keeper. {_WAY_OUT}"
+_RECOVERY_ADVICE: Final = (
+    "Pages can restore their data to an empty directory: see the guide 'Run a keeper'"
+)
+_REMOVED: Final = f"its files were removed or replaced. Restart the keeper. {_RECOVERY_ADVICE}"
 _LOCK_SECONDS: Final = 5.0
 _FULL: Final = ("SQLITE_FULL", "SQLITE_IOERR_WRITE", "SQLITE_IOERR_SHMSIZE")
 """SQLite reports a user's disk quota, and a limit on the size of files, as an error of writing."""
@@ -49,7 +51,9 @@ class SqliteDatabase:
         except DamageFound as error:
             # Another process's writes can look like damage, but not twice in one place.
             if str(error) == suspected:
-                raise DatabaseDamagedError(f"{error}. Nothing was changed. {_WAY_OUT}") from error
+                raise DatabaseDamagedError(
+                    f"{error}. Nothing was changed. {_RECOVERY_ADVICE}"
+                ) from error
             self._check_log(str(error))
 
     def _find_files(self) -> list[tuple[int, int]] | None:
@@ -139,5 +143,5 @@ def _header(path: Path) -> bytes:
 def _translate(error: sqlite3.Error) -> DatabaseError:
     name = getattr(error, "sqlite_errorname", "")
     if name.startswith(("SQLITE_CORRUPT", "SQLITE_NOTADB")):
-        return DatabaseDamagedError(f"{error}. {_WAY_OUT}")
+        return DatabaseDamagedError(f"{error}. {_RECOVERY_ADVICE}")
     return DatabaseError(str(error), is_full=name in _FULL)

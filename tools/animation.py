@@ -1,6 +1,6 @@
-"""Makes the moving picture of the documentation: three windows with one list, one of which is away.
+"""Records the documentation's animation: three windows share a list, and one goes offline.
 
-`python -m tools.moving_picture` builds the site, plays the scene in a real browser and writes
+`python -m tools.animation` builds the site, plays the scene in a real browser and writes
 `docs/three-windows.webp`. `--site DIR` uses a site that `wraft web build` has made.
 """
 
@@ -46,7 +46,7 @@ p { padding-top: 14px; text-align: center; font-size: 34px; font-weight: 600; co
 
 
 class Scene:
-    """Three windows of one list, and the pictures taken of them."""
+    """Three windows of one list, and their screenshots."""
 
     def __init__(self, context: BrowserContext, hosts: list[str]) -> None:
         self._context = context
@@ -106,7 +106,7 @@ class Scene:
             expect(page.locator(".todo-list li.completed")).to_have_count(self._completed)
 
     def take(self, caption: str, seconds: float) -> None:
-        """Take a picture of all windows, to be shown for some seconds."""
+        """Take a screenshot of all windows, to be shown for some seconds."""
         figures = "".join(self._figure(name) for name in PEOPLE)
         self._studio.evaluate(
             "([figures, caption]) => { document.querySelector('main').innerHTML = figures;"
@@ -130,7 +130,7 @@ class Scene:
         )
 
     def save(self, file: Path) -> None:
-        """Write the moving picture."""
+        """Write the animation."""
         first, *others = self.frames
         first.save(
             file,
@@ -202,7 +202,7 @@ def stage(site: Path) -> Iterator[Scene]:
 
 
 def main() -> None:
-    """Build the site if none is given, and make the picture."""
+    """Build the site if none is given, and record the animation."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--site", type=Path, help="a site that is built already")
     site = parser.parse_args().site or build_site(ROOT / "build/site", "apps/todo")
