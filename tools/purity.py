@@ -44,7 +44,7 @@ WITH_IMPORTS = ("state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_SECRETS = ("state_machine.commands",)
-"""Pure modules that generate random ids for a proposer, before the command reaches the algorithm."""
+"""Pure modules that generate ids for a proposer, before the command reaches the algorithm."""
 
 WITH_AWAIT = ("interfaces",)
 """Pure modules that may declare coroutines, which others implement."""

@@ -45,7 +45,7 @@ def test_the_turn_server_serves_many_members_concurrently(tmp_path: Path) -> Non
         try:
             for member in range(members):
                 (server,) = servers.for_member(f"member-{member}", time.time())
-                login = str(server["username"]), str(server["credential"])
+                login = str(server.username), str(server.credential)
                 relay, _ = await create_turn_endpoint(
                     asyncio.DatagramProtocol, ("127.0.0.1", port), *login
                 )

@@ -1,6 +1,7 @@
 """Joining, signals, leaving and stopping, without sockets."""
 
 import pytest
+from msgspec import to_builtins
 
 from tests.unit.introducer.simulated_server import (
     ANN,
@@ -18,6 +19,7 @@ from tests.unit.introducer.simulated_server import (
     signal,
 )
 from wraft.introducer.frames import GOING_AWAY, LEFT
+from wraft.transport.common.signalling import IceServer
 
 
 @pytest.fixture
@@ -156,19 +158,19 @@ def test_stop_closes_all_connections_without_further_frames(server: SimulatedSer
 # -------------------------------------------------------------------------------------- ICE servers
 
 
-def ice_servers_for(member: str) -> tuple[dict[str, str], ...]:
-    return ({"urls": "turn:turn.example.org", "username": member},)
+def ice_servers_for(member: str) -> list[IceServer]:
+    return [IceServer("turn:turn.example.org", member)]
 
 
 def test_each_member_gets_its_own_credentials_and_later_new_ones() -> None:
     server = SimulatedServer(ice_servers=ice_servers_for)
     ann = server.connect()
     server.send(ann, join(ANN))
-    assert receive(ann)[0]["ice_servers"] == list(ice_servers_for(ANN))
+    assert receive(ann)[0]["ice_servers"] == to_builtins(ice_servers_for(ANN))
     bob, stranger = server.join(BOB, OTHER_ROOM), server.connect()
     assert set(server.introducer.on_credentials_due()) == {ann, bob}
     for member, connection in (ANN, ann), (BOB, bob):
-        new = {"type": "ice_servers", "ice_servers": list(ice_servers_for(member))}
+        new = {"type": "ice_servers", "ice_servers": to_builtins(ice_servers_for(member))}
         assert receive(connection) == [new]
     assert receive(stranger) == []
 
