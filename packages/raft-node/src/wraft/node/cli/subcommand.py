@@ -105,6 +105,8 @@ class Subcommand(Command):
             if not isinstance(error, OSError):  # File errors were already converted.
                 raise
             return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
+        except KeyboardInterrupt:  # click would print an empty line.
+            return 130
 
 
 class Subcommands(click.Group):
