@@ -34,15 +34,14 @@ def test_a_mistake_in_an_element_says_what_to_do(make: Callable[[], object], adv
         make()
 
 
-def test_a_row_is_sent_once_and_forgotten_when_python_frees_it() -> None:
-    encoder, rows = Encoder(), [h.li(f"row {number}", key=number) for number in range(3)]
-    encoder.encode(h.ul(rows))
-    gone = id(rows.pop(0))
-    rows.append(h.li("row 3", key=3))
-    assert encoder.encode(h.ul(rows)).count("row") == 1
+def test_a_row_is_sent_once_and_freed_when_it_leaves_the_page() -> None:
+    encoder, row = Encoder(), h.memo(lambda number: h.li(f"row {number}", key=number))
+    encoder.encode(h.ul(map(row, (0, 1, 2))))
+    gone = id(row(0))
+    assert encoder.encode(h.ul(map(row, (1, 2, 3)))).count("row") == 1
     assert encoder.element(gone) is None
-    freed, (shown,) = json.loads(encoder.encode(h.ul(rows)))
-    assert (freed, shown["children"]) == ([gone], [[id(row) for row in rows]])
+    freed, (shown,) = json.loads(encoder.encode(h.ul(row(1), row(2), row(3))))
+    assert (freed, shown["children"]) == ([gone], [id(row(number)) for number in (1, 2, 3)])
 
 
 def test_rows_of_a_view_that_could_not_be_sent_are_sent_again() -> None:

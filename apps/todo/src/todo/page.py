@@ -1,8 +1,7 @@
 """Renders the todo list as a function of the shared state and this window's own state."""
 
 from collections.abc import Iterator
-from functools import lru_cache, partial
-from itertools import repeat
+from functools import partial
 from zlib import crc32
 
 from todo import actions, unsaved
@@ -15,7 +14,6 @@ from wraft.web import html as h
 
 HINT = "What needs to be done?"
 FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
-SAVED = Note()
 
 text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
 button = partial(h.button, type="button")
@@ -25,7 +23,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     """Return the page."""
     window = room.local(Window)
     todos, notes = unsaved.review(state, room)
-    completed = sum([todo.completed for todo in state.todos.values()])
+    completed = sum(todo.completed for todo in state.todos.values())
     active = len(state.todos) - completed
     if not window.dragging:
         window.shown = visible(todos, notes, room)
@@ -133,34 +131,32 @@ def rows(notes: dict[str, Note], room: Room[TodoState]) -> list[h.Element]:
     for person in room.people:
         editors[person.activity] = (*editors.get(person.activity, ()), person)
     fields = {window.edit.id: edit_field(window.edit, room)} if window.edit else {}
-    shown = window.shown
-    made = dict(zip(shown, map(row, repeat(room), shown, shown.values()), strict=True))
-    for id in shown.keys() & {*notes, *editors, *fields}:
-        note, field = notes.get(id, SAVED), fields.get(id)
-        made[id] = row(room, id, shown[id], note=note, editors=editors.get(id), field=field)
-    return list(made.values())
+    return [
+        row(room, id, todo, notes.get(id), editors.get(id), fields.get(id))
+        for id, todo in window.shown.items()
+    ]
 
 
-@lru_cache(maxsize=20_000)  # An element that is the same object as before is not drawn again.
+@h.memo
 def row(
     room: Room[TodoState],
     id: str,
     todo: Todo,
-    *,
-    note: Note = SAVED,
-    editors: tuple[Person, ...] | None = None,
-    field: h.Element | None = None,
+    note: Note | None,
+    editors: tuple[Person, ...] | None,
+    field: h.Element | None,
 ) -> h.Element:
-    """One item."""
+    """One item. It has a note while it is unsaved, and a field while the user edits it."""
+    failed = note is not None and bool(note.error)
     edit, remove = partial(actions.begin_edit, room, id), partial(actions.remove, room, id)
     up, down = partial(actions.move, room, id, -1), partial(actions.move, room, id, 1)
     toggle = h.input(
         class_="toggle",
         type="checkbox",
         checked=todo.completed,
-        disabled=note.missing and bool(note.error),  # It can only be sent again or discarded.
+        disabled=note and note.missing and failed,  # It can only be sent again or discarded.
         aria_label=f"Completed: {todo.title}",
-        aria_describedby=None if note == SAVED else f"note-{id}",
+        aria_describedby=note and f"note-{id}",
         on_change=lambda checked: room.do.set_completed(id, checked),
     )
     destroy = button(class_="destroy", aria_label=f"Delete: {todo.title}", on_click=remove)
@@ -168,8 +164,8 @@ def row(
         h.div(
             toggle,
             h.label(todo.title, dir="auto", on_dblclick=edit if room.can_write else None),
-            destroy if room.can_write and not note.error else None,
-            note == SAVED or h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
+            destroy if room.can_write and not failed else None,
+            note and h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
             class_="view",
             on_key={"F2": edit, "Alt+ArrowUp": up, "Alt+ArrowDown": down},
         ),
@@ -178,8 +174,8 @@ def row(
         key=id,
         class_=[
             todo.completed and "completed",
-            note.pending and "pending",
-            note.error and "failed",
+            note and note.pending and "pending",
+            failed and "failed",
             field and "editing",
             editors and "marked",
         ],

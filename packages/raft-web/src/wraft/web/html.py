@@ -14,7 +14,7 @@ Keyword arguments are attributes. Underscores become dashes, and a trailing one 
 
 `key`
     Identifies an element among its siblings, so that it keeps its DOM node when others are added,
-    removed or moved. An element with a key is not redrawn as long as it is the same object.
+    removed or moved. See also `memo`.
 `class_`
     A string, or a list of strings in which falsy items are ignored.
 `value`, `checked`
@@ -51,11 +51,13 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from decimal import Decimal
 from enum import Enum
-from functools import cache
-from typing import Any, Final, NamedTuple, Protocol, TypeAlias
+from functools import cache, wraps
+from weakref import WeakValueDictionary
+from typing import Any, Final, NamedTuple, ParamSpec, Protocol, TypeAlias
 
 import msgspec
 
+_P = ParamSpec("_P")
 _Text: TypeAlias = str | int | float | Decimal | datetime.date | datetime.time
 
 Child: TypeAlias = "Element | _Text | Enum | bool | Iterable[Child] | None"
@@ -167,6 +169,24 @@ class with_event(NamedTuple):  # noqa: N801  (used like a function, as `functool
     """Wrap a handler so that it receives the DOM event: `on_pointermove=h.with_event(move)`."""
 
     handler: Callable[[Any], object]
+
+
+def memo(render: Callable[_P, Element]) -> Callable[_P, Element]:
+    """Decorate a function so that equal arguments reuse its element while that is on the page.
+
+    A reused element with a `key` is not redrawn. The arguments must be hashable, and must include
+    everything that the element shows.
+    """
+    elements: WeakValueDictionary[object, Element] = WeakValueDictionary()
+
+    @wraps(render)
+    def reuse(*arguments: _P.args, **keywords: _P.kwargs) -> Element:
+        key = (arguments, *keywords.items())
+        if (element := elements.get(key)) is None:
+            element = elements[key] = render(*arguments, **keywords)
+        return element
+
+    return reuse
 
 
 class Tag(Protocol):
