@@ -4,6 +4,13 @@ from playwright.sync_api import expect
 
 from tests.browser.todo.window import TodoWindow
 
+TAP_ALL = """buttons => {
+  for (const button of buttons) for (const kind of ["pointerdown", "click"]) {
+    const event = new PointerEvent(kind, { bubbles: true, detail: 1, pointerType: "touch" });
+    button.dispatchEvent(Object.defineProperty(event, "timeStamp", { value: 0 }));
+  }
+}"""
+
 
 def test_an_item_is_deleted_with_the_button_that_appears_on_hover(window: TodoWindow) -> None:
     window.add("one", "two", "three")
@@ -11,9 +18,15 @@ def test_an_item_is_deleted_with_the_button_that_appears_on_hover(window: TodoWi
     expect(button).to_have_css("opacity", "0")
     window.row(1).hover()
     expect(button).to_have_css("opacity", "1")
-    button.click()
+    button.dblclick()  # The second click lands on the next row.
     window.expect_titles("one", "three")
     window.expect_proposed("add", "add", "add", "remove")
+
+
+def test_a_double_tap_deletes_one_item(window: TodoWindow) -> None:
+    window.add("one", "two")
+    window.page.locator(".destroy").evaluate_all(TAP_ALL)
+    window.expect_proposed("add", "add", "remove")
 
 
 def test_after_a_deletion_by_keyboard_the_next_item_has_the_focus(window: TodoWindow) -> None:

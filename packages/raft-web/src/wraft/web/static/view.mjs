@@ -216,6 +216,27 @@ function outline(node) {
   return node?.tag ? `<${node.tag} ${node.key} ${node.props.name}>` : node == null ? "" : `"${node}`;
 }
 
+// If a click removes a row, the next row slides under the pointer. The second half of a double
+// click was not meant for it. Not every browser counts taps in `detail`, so those are timed here.
+const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
+let lastClick;
+let isTouch;
+
+const notePointer = ({ pointerType }) => (isTouch = pointerType === "touch");
+
+function ignoreStrayClick(event) {
+  const { target, detail, timeStamp, x, y } = event;
+  const first = lastClick;
+  lastClick = { row: target.closest("li, tr"), timeStamp, x, y };
+  if (!first?.row || first.row.isConnected) return;
+  const isSoon = timeStamp - first.timeStamp < DOUBLE_TAP.milliseconds;
+  const isNear = Math.hypot(x - first.x, y - first.y) < DOUBLE_TAP.pixels;
+  if (detail > 1 || (detail && isTouch && isSoon && isNear)) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
 // Returns the function that takes the JSON of `wraft.web.view.Encoder`.
 export function mount(root, onEvent) {
   const known = new Map(); // elements by id
@@ -297,6 +318,8 @@ export function mount(root, onEvent) {
     if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
   }
 
+  root.addEventListener("pointerdown", notePointer, { capture: true });
+  root.addEventListener("click", ignoreStrayClick, { capture: true });
   root.addEventListener("compositionstart", ({ target }) => (composing = target));
   root.addEventListener("compositionend", () => (composing = undefined));
 
