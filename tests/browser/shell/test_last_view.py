@@ -9,6 +9,7 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
+from tests.browser.todo.window import TodoWindow
 
 pytestmark = pytest.mark.nightly
 
@@ -58,6 +59,20 @@ def test_the_app_replaces_its_last_view(
     expect(page.get_by_test_id("total")).to_have_count(1)
     page.get_by_test_id("add-1").click()
     expect(page.get_by_test_id("total")).to_have_text("2")
+
+
+def test_a_reload_keeps_typed_text_and_scroll_position(context: BrowserContext, site: Site) -> None:
+    todo = TodoWindow(page := context.new_page())
+    page.goto(site.url(app="todo"))
+    wait_for(page, "running")
+    todo.paste("\n".join(map(str, range(100))))
+    expect(page.locator(".todo-list li:not(.pending)")).to_have_count(100)
+    todo.new_todo.fill("Mil")
+    todo.row(80).scroll_into_view_if_needed()  # beyond the end of the last view
+    page.reload(wait_until="commit")
+    wait_for(page, "running")
+    expect(todo.new_todo).to_have_value("Mil")
+    expect(todo.row(80)).to_be_in_viewport()
 
 
 def test_the_address_without_a_key_shows_the_last_one(

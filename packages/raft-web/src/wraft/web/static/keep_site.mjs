@@ -14,11 +14,9 @@ const TIMEOUT = 5000; // for the host's first answer
 // The host's version, if the worker cannot cache it because the host alters its files.
 let uncachedVersion;
 
-// Unlike the browser's own reload, this keeps what is typed (last_view.js).
 export async function reload() {
   // The old worker would serve the old version forever.
   if (uncachedVersion && navigator.onLine) await (await ownRegistration())?.unregister();
-  root.dataset.updating = "";
   // Firefox takes the focus from a page that it unloads, and the app would save a half-typed edit.
   for (const kind of ["blur", "focusout", "change"]) {
     addEventListener(kind, (event) => event.stopImmediatePropagation(), { capture: true });

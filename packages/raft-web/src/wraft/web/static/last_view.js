@@ -1,6 +1,6 @@
 // Shows the app's last view on this device until Python starts, and saves it for the next visit.
 // If there is none, it shows the view of an empty state. Text typed into either is preserved,
-// as is text typed into the app when an update or the error screen reloads the page.
+// and a reload keeps the text typed into the app and the scroll position.
 // This is a classic script, because modules run only after the first paint.
 "use strict";
 
@@ -191,12 +191,12 @@
     for (const form of forms) form.dataset.works = "";
 
     const stored = JSON.parse(sessionStorage.getItem(place)) ?? {};
-    const { typed = {} } = stored; // texts by the id of their field
+    const { typed = {}, top } = stored; // `typed` has texts by the id of their field
     const showWaiting = () => {
       const texts = textsOf(submittedTo(key()));
       part("waiting").textContent = texts.length ? `Waiting: ${quoted(texts)}` : "";
     };
-    const store = () => attempt(() => sessionStorage.setItem(place, JSON.stringify({ typed })));
+    const store = () => attempt(() => sessionStorage.setItem(place, JSON.stringify({ typed, top })));
     let { focused } = stored;
     for (const [id, field] of fields) {
       field.value = typed[id] ?? field.value;
@@ -237,6 +237,24 @@
       focus(field, before ? field?.value === before.value && caretOf(before) : stored.caret);
       return true;
     });
+    if (top) restoreScroll(top);
+  }
+
+  // The browser gives up before the app has drawn a page that is long enough. This keeps trying
+  // until it has, unless the user takes over.
+  function restoreScroll(top) {
+    let isDone = false;
+    const scroll = () => {
+      if (isDone) observer.disconnect();
+      else scrollTo(0, top);
+      return (isDone ||= root.dataset.raft === "running" && scrollY >= top - 1);
+    };
+    const observer = new ResizeObserver(scroll);
+    observer.observe(app);
+    onScreen(scroll);
+    for (const kind of ["wheel", "pointerdown", "keydown", "hashchange"]) {
+      addEventListener(kind, () => (isDone = true), { once: true, passive: true });
+    }
   }
 
   // Types into the running app. Text that cannot stay in a field is offered for copying.
@@ -261,6 +279,9 @@
         if (!["", text, initial.get(id)].includes(field.value)) rejected.push(field.value);
         field.value = isPasted(field, text) ? text.replace(/[\r\n]+/g, " ") : text;
         field.dispatchEvent(new Event("input", { bubbles: true }));
+        // The browser reports a change only if the user has made it.
+        const change = () => edited.has(field) && field.dispatchEvent(new Event("change", { bubbles: true }));
+        if (!field.form) field.addEventListener("blur", change, { once: true });
       }
       return form;
     };
@@ -297,8 +318,15 @@
 
   const edited = new WeakSet();
   app.addEventListener("input", ({ target }) => edited.add(target), { capture: true });
+  app.addEventListener("change", ({ target }) => target.form || edited.delete(target), { capture: true });
 
-  // Stores what is typed into the running app, for `keepTyping` after the reload.
+  // When the page is left, its address may already be that of another cluster. Viewers store nothing.
+  let runningPlace;
+  onScreen((screen) => {
+    if (screen !== "error") runningPlace = screen === "running" && keyInAddress() && typedPlace();
+  });
+
+  // Stores what is typed into the running app and its scroll position, for `keepTyping` after a reload.
   function storeTyped() {
     const active = document.activeElement;
     const typed = {};
@@ -310,8 +338,9 @@
       }
     }
     const focused = app.contains(active) ? idOf(active) : undefined;
-    if (!focused && !Object.keys(typed).length) return;
-    sessionStorage.setItem(typedPlace(), JSON.stringify({ typed, focused, caret: caretOf(active) }));
+    const stored = { typed, focused, caret: caretOf(active), top: scrollY };
+    if (focused || scrollY || Object.keys(typed).length) sessionStorage.setItem(runningPlace, JSON.stringify(stored));
+    else sessionStorage.removeItem(runningPlace);
   }
 
   // --- the copy for the next visit --------------------------------------------------------------
@@ -355,8 +384,7 @@
   const observed = { childList: true, characterData: true, subtree: true };
   new MutationObserver(keepSoon).observe(app, observed);
   addEventListener("pagehide", () => {
-    const isUpdating = root.dataset.raft === "running" && "updating" in root.dataset;
-    if (isUpdating || root.dataset.raft === "error") attempt(storeTyped);
+    if (runningPlace) attempt(storeTyped);
     attempt(keep);
   });
   document.addEventListener("visibilitychange", () => attempt(document.hidden ? keep : enterLeftovers));
