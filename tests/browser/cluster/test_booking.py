@@ -27,6 +27,14 @@ window.release = () => {
 """
 """Between `hold()` and `release()`, what a window sends to the others waits."""
 
+ENDS_AT_THE_LEFT = """({ firstChild: text }) => {
+    const range = new Range();
+    range.selectNodeContents(text);
+    const { left } = range.getBoundingClientRect();
+    range.setStart(text, text.length - 1);
+    return range.getBoundingClientRect().left < left + 1;
+}"""
+
 
 @pytest.fixture
 def two(context: BrowserContext, introduced: Site) -> Iterator[tuple[Window, Window]]:
@@ -108,3 +116,16 @@ def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_focused()
     take(organiser, "Drill", "Ada")
     expect(guest.page.get_by_role("button", name="Free it: Drill")).to_be_focused()
+
+
+@pytest.mark.nightly
+def test_a_corrected_name_and_a_label_run_from_right_to_left(two: tuple[Window, Window]) -> None:
+    one, other = two
+    add(one, "סולם!")
+    take(one, "Ladder", "Dana")
+    expect(other.page.locator(".holder").first).to_have_text("Dana")
+    one.by_id("own-person").click()
+    one.by_id("own-name").fill("דנה!")
+    one.by_id("save-person").click()
+    for text in "סולם!", "דנה!":
+        assert other.page.locator(".slots").get_by_text(text).evaluate(ENDS_AT_THE_LEFT)

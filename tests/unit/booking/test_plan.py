@@ -32,6 +32,13 @@ def test_the_first_take_asks_for_a_name_and_takes_nothing_without_one(visit: Vis
     assert "Ladder Yours, as Ada" in ada.text
 
 
+def test_a_booking_shows_the_current_name_or_else_the_stored_one(visit: Visit[Plan]) -> None:
+    visit.open("Adda").click("Take: Ladder")
+    visit.names["Adda"] = "Ada"
+    visit.replica.propose(Plan.restore("2", Slot("Drill", "unlisted", "Bo")))
+    assert "Ladder Ada Free it Drill Bo" in visit.windows[0].text
+
+
 @pytest.mark.parametrize("name", ["Ben", "Ada"], ids=["another name", "the same name"])
 def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan], name: str) -> None:
     visit.open("Ada").click("Take: Ladder")

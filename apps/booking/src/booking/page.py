@@ -26,11 +26,12 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
 
 def card(room: Room[Plan], id: str, slot: Slot) -> h.Element:
     """Show a slot."""
+    name = room.name_of(slot.holder, default=slot.name)
 
     async def take_or_free() -> None:
         if not slot.holder and await room.ask_name():
             room.do.take(id, room.me.name)
-        elif slot.holder and await room.confirm(f"{slot.name} has {slot.label}.", action):
+        elif slot.holder and await room.confirm(f"{name} has {slot.label}.", action):
             room.do.free(id, slot.holder)
 
     async def remove() -> None:
@@ -39,8 +40,8 @@ def card(room: Room[Plan], id: str, slot: Slot) -> h.Element:
 
     mine, saved = slot.holder == room.me.id, room.state.slots.get(id)
     look = "waiting" if slot != saved else "mine" if mine else "taken" if slot.holder else "free"
-    labels = {"waiting": "waiting…", "mine": f"Yours, as {slot.name}", "free": "Free"}
-    holder = labels.get(look, slot.name)
+    labels = {"waiting": "waiting…", "mine": f"Yours, as {name}", "free": "Free"}
+    holder = labels.get(look, name)
     action = "Give back" if mine else "Free it" if slot.holder else "Take"
     buttons = [h.button(action, on_click=take_or_free, aria_label=f"{action}: {slot.label}")]
     if look == "free" and room.is_owner:

@@ -11,7 +11,7 @@ from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.web.app import Person
-from wraft.web.identity import Identity, Profile
+from wraft.web.identity import Identity, Profile, initials
 from wraft.web.presence import People, PeopleBar
 from wraft.web.storage.cluster_store import ClusterStore
 
@@ -33,6 +33,11 @@ async def test_of_many_people_the_last_ones_share_a_number(html: FakePage, peopl
         html.draw("bar")
         assert html.rows() == rows
     assert html.tags("span")[-1].attributes["title"] == "e, f"
+
+
+@pytest.mark.parametrize("first", ["Q", "🇺🇦", "👩🏽\u200d🚀", "❤️", "E\u0301"])
+def test_initials_keep_flags_emojis_and_accents_whole(first: str) -> None:
+    assert (initials(first * 2), initials(f"ada b {first}x")) == (first, f"A{first}")
 
 
 async def test_a_click_on_oneself_changes_name_and_colour(html: FakePage, people: Any) -> None:

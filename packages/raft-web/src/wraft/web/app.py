@@ -164,8 +164,11 @@ class Room(Protocol[T_co]):
         :raises ValueError: `activity` is longer than 100 characters
         """
 
-    def name_of(self, person: str) -> str:
-        """Return a person's name by id, even if they are absent. A bot is called "Somebody"."""
+    def name_of(self, person: str, default: str = "") -> str:
+        """Return a person's name by id, even if they are absent. A bot is called "Somebody".
+
+        :param default: replaces a name that the person has not chosen
+        """
 
     async def ask_name(self) -> bool:
         """Ask the user for a name, unless they have already chosen one.

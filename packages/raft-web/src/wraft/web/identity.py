@@ -11,6 +11,7 @@ import secrets
 import unicodedata
 from binascii import crc32
 from collections.abc import Iterable, Mapping
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -86,8 +87,18 @@ def clean_name(text: str) -> str:
 def initials(name: str) -> str:
     """Return one or two letters for a name: "QO" for "Quiet Otter"."""
     words = name.split()
-    letters = [words[0][0], words[-1][0]] if len(words) > 1 else [name[:1]]
-    return "".join(letters).upper()
+    return "".join(map(_first_grapheme, words[:1] + words[1:][-1:])).upper()
+
+
+def _first_grapheme(word: str) -> str:
+    """Return a letter with its accents, or a whole emoji. A flag is two regional indicators."""
+    end = 2 if "\U0001f1e6" <= word[0] <= "\U0001f1ff" else 1
+    for before, each in pairwise(word[end - 1 :]):
+        is_skin_tone = "\U0001f3fb" <= each <= "\U0001f3ff"
+        if not (is_skin_tone or _JOINER in (before, each) or unicodedata.category(each)[0] == "M"):
+            break
+        end += 1
+    return word[:end]
 
 
 def _made_up_name(person: str) -> str:
@@ -151,11 +162,11 @@ class Directory:
             if entry.is_owner:
                 self.owners.add(person)
 
-    def name_of(self, person: str) -> str:
-        """Return a person's chosen or generated name; "Somebody" if the id is not a person's."""
-        if person in self.profiles:
+    def name_of(self, person: str, default: str = "") -> str:
+        """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
+        if person in self.profiles and self.profiles[person].chosen:
             return self.profiles[person].name
-        return _made_up_name(person) if person.startswith(PERSON) else "Somebody"
+        return default or (_made_up_name(person) if person.startswith(PERSON) else "Somebody")
 
 
 class _Notes(msgspec.Struct):

@@ -481,8 +481,8 @@ class _Room:
     def set_activity(self, activity: str) -> None:
         self.me = self.me._replace(activity=activity)
 
-    def name_of(self, person: str) -> str:
-        return self._visit.names.get(person, "Somebody")
+    def name_of(self, person: str, default: str = "") -> str:
+        return self._visit.names.get(person, default or "Somebody")
 
     async def ask_name(self) -> bool:
         if self._window.agrees:

@@ -193,9 +193,9 @@ class ViewerRoom(BaseRoom):
         self._document.messages.show(message, "note")
         return message
 
-    def name_of(self, person: str) -> str:
+    def name_of(self, person: str, default: str = "") -> str:
         self._directory.update(self._viewer.configuration.metadata_by_name)
-        return self._directory.name_of(person)
+        return self._directory.name_of(person, default)
 
     def observe_messages(self, _callback: object) -> Callable[[], None]:
         return lambda: None

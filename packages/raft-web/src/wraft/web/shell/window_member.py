@@ -246,10 +246,10 @@ class WindowMember(BaseRoom):
     def people(self) -> tuple[Person, ...]:
         return self.presence.people.others
 
-    def name_of(self, person: str) -> str:
+    def name_of(self, person: str, default: str = "") -> str:
         if person == (me := self.me).id:
-            return me.name
-        return self.presence.identity.directory.name_of(person)
+            return me.name if me.has_name else default or me.name
+        return self.presence.identity.directory.name_of(person, default)
 
     async def ask_name(self) -> bool:
         if not self.me.has_name:
