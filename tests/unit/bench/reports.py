@@ -1,8 +1,13 @@
 """Reports for tests."""
 
+from collections.abc import Callable
 from typing import Any
 
 from bench.member_reports import Report
+from bench.state import BenchState
+from wraft.web import App
+from wraft.web.html import Child
+from wraft.web.testing import Visit, Window
 
 
 def make_report(member: str = "a", **changes: Any) -> Report:
@@ -23,3 +28,7 @@ def make_report(member: str = "a", **changes: Any) -> Report:
         "version": "0.1.0",
     }
     return Report(member=member, **{**fields, **changes})
+
+
+def show(view: Callable[[], Child]) -> Window[BenchState]:
+    return Visit(App(BenchState, lambda *_: view())).open("Ann")

@@ -1,7 +1,7 @@
 """Reports: what each member says of itself, for the page's cards and links.
 
 A member knows of another one only what consensus needs. So each member has reports of itself
-committed, and every window shows the same ones. `view_models.report_schedule` decides when.
+committed, and every window shows the same ones. `report_schedule` decides when.
 """
 
 from __future__ import annotations

@@ -9,15 +9,14 @@ from typing import TYPE_CHECKING, Any, Final
 from js import document, location
 
 from bench import __version__
-from bench.member_reports import Report
+from bench.member_reports import LinkReport, Report
+from bench.report_schedule import ReportAges, ReportSchedule, is_watched
+from bench.run import RunModel
 from bench.state import BenchState
-from bench.view_models.members import link_reports
-from bench.view_models.report_schedule import ReportAges, ReportSchedule, is_watched
-from bench.view_models.run import RunModel
 from wraft.core import RaftError
 
 if TYPE_CHECKING:
-    from wraft.web.app import FullRoom
+    from wraft.web import FullRoom
 
 PATHS_INTERVAL: Final = 2.0
 """Seconds between two queries of the network paths, which the browser answers slowly."""
@@ -84,7 +83,16 @@ class Reporter:
             version=__version__,
             run=self._run.description,
             rate=round(self._run.rate) if self._run.running else 0.0,
-            links=link_reports(internals.links, self._paths),
+            links=tuple(
+                LinkReport(
+                    peer,
+                    state,
+                    None if round_trip is None else round(round_trip * 1000, 2),
+                    buffered,
+                    self._paths.get(peer, "") if state == "connected" else "",
+                )
+                for peer, (state, round_trip, buffered) in sorted(internals.links.items())
+            ),
         )
 
 

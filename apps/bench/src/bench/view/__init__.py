@@ -1,4 +1,1 @@
-"""Draws the page: one module for each part of it. Only `bench.page` imports these modules.
-
-Imports `bench.view_models`, which decides what is shown.
-"""
+"""The panels of the page, as `wraft.web.html` elements. Only the charts need a browser."""

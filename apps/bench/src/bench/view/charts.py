@@ -1,35 +1,18 @@
-"""Draws the charts: a run's throughput, latency and its distribution, and the recent writes."""
+"""The charts: a run's throughput, latency and its distribution, and the recent writes."""
 
-from __future__ import annotations
-
-from collections.abc import Mapping, Sequence
+from collections import deque
+from collections.abc import Iterable
+from functools import cache, partial
 from typing import Any
 
-from bench.measurement.timeline import ELECTION, ERROR, LEADER, PHASE, Mark, Point
-from bench.view.dom import panel
-from bench.view.plot import Axes, Line, Plot, colour_of, is_loaded
-from bench.view_models.charts import RECENT_SECONDS, hidden_spans
-from wraft.web.elements import make
+from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, PHASE, VISIBLE, Mark
+from bench.run import RunModel
+from bench.view.members import Members
+from bench.view.parts import panel
+from bench.view.plot import Axes, Line, Plot, colour_of
+from wraft.web import html as h
 
-_THROUGHPUT = (
-    Line("writes/s", "--c-write", filled=True),
-    Line("reads/s", "--c-read"),
-    Line("errors/s", "--c-error", dotted=True),
-)
-_LATENCY = (
-    Line("p50", "--c-p50"),
-    Line("p95", "--c-p95"),
-    Line("p99", "--c-p99"),
-    Line("max", "--c-max"),
-)
-_DISTRIBUTION = (Line("operations", "--c-write", filled=True, stepped=True),)
-
-_CHARTS = (
-    ("throughput", "Throughput (operations/s)"),
-    ("latency", "Latency (ms)"),
-    ("distribution", "Latency distribution (operations by ms)"),
-)
-
+_RECENT_SECONDS = 60.0
 _DRAWN_MARKS = 200
 """The newest marks, which are drawn as lines. More would hide the charts, and take long."""
 _LISTED_MARKS = 12
@@ -43,136 +26,56 @@ _MARK_COLOURS = {
 """The time while the window was hidden is shaded instead."""
 
 
-class ChartsView:
-    """The charts of one run; `start` begins another one."""
+class RunCharts:
+    """The charts of the run in this window."""
 
-    def __init__(self) -> None:
-        self._places = {
-            name: make("div", "chart", role="img", aria_label=title, data_testid=f"chart-{name}")
-            for name, title in _CHARTS
-        }
-        figures = [
-            make("figure", f"figure {name}", make("figcaption", "", title), self._places[name])
-            for name, title in _CHARTS
-        ]
-        self._mark_list = make("ul", "marks", data_testid="marks")
-        self.element = panel("Run over time", *figures, self._mark_list, id_="charts")
-        self.element.hidden = True  # until the first run
-        self._plots: dict[str, Plot] = {}
-        self._drawn = 0
-        self._until = 10.0
-        self._marks: list[Mark] = []
-        self._colours: dict[str, str] = {}
-        self._points: Sequence[Point] = ()
-        self._bins: Sequence[tuple[float, int]] = ()
-
-    def start(self, until: float) -> None:
-        """Make empty charts with a time axis of `until` seconds."""
-        self._until = until
-        self._points, self._bins, self._marks = (), (), []
-        self.element.hidden = False
-        self._mark_list.replaceChildren()
-        self._make()
-
-    def show(
-        self,
-        points: Sequence[Point],
-        marks: Sequence[Mark],
-        bins: Sequence[tuple[float, int]],
-        names: Mapping[str, str],
-    ) -> None:
-        """Draw what is new.
-
-        :param points: those of the last call, and new ones
-        :param bins: the latency distribution
-        :param names: the members' names by id, for the texts of the marks
-        """
-        self._points, self._bins = points, bins
-        if len(marks) != len(self._marks):
-            self._marks = list(marks)
-            self._mark_list.replaceChildren(
-                *(
-                    make("li", f"mark {mark.kind}", make("i", ""), _mark_text(mark, names))
-                    for mark in marks[-_LISTED_MARKS:]
-                )
-            )
-        if not self._plots and not self.element.hidden:
-            self._make()
-        if self._plots:
-            self._draw()
-
-    def redraw(self) -> None:
-        """Draw everything again with new colours."""
-        if self._plots:
-            self._make()
-            self._draw()
-
-    def resize(self) -> None:
-        """Adapt to a new width."""
-        for plot in self._plots.values():
-            plot.resize()
-
-    def _make(self) -> None:
-        for plot in self._plots.values():
-            plot.destroy()
-        self._plots.clear()
-        self._drawn = 0
-        here = self._places["latency"]
-        self._colours = {
-            name: colour_of(here, name) for name in ("--shade", *_MARK_COLOURS.values())
-        }
-        if not is_loaded():  # the next `show` tries again
-            return
-        over_time = Axes(x_range=(0, self._until), unit="s", key="run")
-        places = self._places
-        self._plots["throughput"] = Plot(
-            places["throughput"], _THROUGHPUT, over_time, self._draw_marks
+    def __init__(self, run: RunModel) -> None:
+        self._run = run
+        self._throughput = Plot(
+            "throughput",
+            "Throughput (operations/s)",
+            Line("writes/s", "--c-write", filled=True),
+            Line("reads/s", "--c-read"),
+            Line("errors/s", "--c-error", dotted=True),
+            decorate=self._draw_marks,
         )
-        self._plots["latency"] = Plot(
-            places["latency"], _LATENCY, over_time._replace(log_y=True), self._draw_marks
-        )
-        self._plots["distribution"] = Plot(
-            places["distribution"], _DISTRIBUTION, Axes(height=120, log_x=True, unit="ms")
-        )
+        lines = (Line(name, f"--c-{name}") for name in ("p50", "p95", "p99", "max"))
+        self._latency = Plot("latency", "Latency (ms)", *lines, decorate=self._draw_marks)
+        line = Line("operations", "--c-write", filled=True, stepped=True)
+        self._distribution = Plot("distribution", "Latency distribution (operations by ms)", line)
 
-    def _draw(self) -> None:
-        throughput, latency = self._plots["throughput"], self._plots["latency"]
-        for point in self._points[self._drawn :]:
-            took = point.seconds or 1.0
-            writes, reads = round(point.writes / took), round(point.reads / took)
-            throughput.add(point.at, (writes, reads, round(point.errors / took) or None))
-            # An interval without answers has no latency.
-            latencies = (point.p50, point.p95, point.p99, point.max)
-            latency.add(point.at, [round(value, 2) or None for value in latencies])
-        self._drawn = len(self._points)
-        distribution = self._plots["distribution"]
-        distribution.clear()
-        for milliseconds, number in self._bins:
-            distribution.add(round(milliseconds, 2), (number,))
-        for plot in self._plots.values():
-            plot.draw()
-        if self._points:
-            last = self._points[-1]
-            self._places["throughput"].setAttribute(
-                "aria-label", f"Throughput, now {last.per_second:.0f} operations/s"
-            )
+    def view(self, members: Members) -> h.Child:
+        """The panel, from the first run on."""
+        if not self._run.length:
+            return None
+        plots = self._throughput.element, self._latency.element, self._distribution.element
+        items = (_mark(mark, members) for mark in self._run.marks[-_LISTED_MARKS:])
+        marks = h.ul(items, class_="marks", data_testid="marks")
+        return panel("charts", "Run over time", plots, marks)
+
+    def draw(self) -> None:
+        """Paint the charts of the panel."""
+        throughput, latency = self._run.series()
+        over_time = Axes(x_range=(0, self._run.length), unit="s", key="run")
+        self._throughput.draw(over_time, throughput)
+        self._latency.draw(over_time._replace(log_y=True), latency)
+        self._distribution.draw(Axes(height=120, log_x=True, unit="ms"), self._run.distribution())
 
     def _draw_marks(self, plot: Any, *_: object) -> None:
         """Draw a line for each mark, and shade the time while the window was hidden."""
-        if not self._marks:
-            return
+        marks, colour = self._run.marks, cache(partial(colour_of, plot.root))
         context, box = plot.ctx, plot.bbox
         top, height, right = box.top, box.height, box.left + box.width
         context.save()
-        context.fillStyle = self._colours["--shade"]
-        for start, end in hidden_spans(self._marks, self._until):
+        for start, end in _hidden_spans(marks, self._run.length):
             left = plot.valToPos(start, "x", True)
+            context.fillStyle = colour("--shade")
             context.fillRect(left, top, min(plot.valToPos(end, "x", True), right) - left, height)
         context.lineWidth = 1.5
-        for mark in self._marks[-_DRAWN_MARKS:]:
+        for mark in marks[-_DRAWN_MARKS:]:
             if mark.kind in _MARK_COLOURS:
                 x = plot.valToPos(mark.at, "x", True)
-                context.strokeStyle = self._colours[_MARK_COLOURS[mark.kind]]
+                context.strokeStyle = colour(_MARK_COLOURS[mark.kind])
                 context.beginPath()
                 context.moveTo(x, top)
                 context.lineTo(x, top + height)
@@ -180,42 +83,46 @@ class ChartsView:
         context.restore()
 
 
-def _mark_text(mark: Mark, names: Mapping[str, str]) -> str:
-    text = mark.text or mark.kind
-    for member, name in names.items():
-        text = text.replace(member, name)
-    return f"{mark.at:.1f} s: {text}"
+def _mark(mark: Mark, members: Members) -> h.Element:
+    words = (mark.text or mark.kind).split()
+    text = " ".join(members.name(word) if word in members.reports else word for word in words)
+    return h.li(h.i(), f"{mark.at:.1f} s: {text}", class_=["mark", mark.kind])
 
 
-class RecentWritesView:
-    """The writes that this member applied in the last minute, also without a run."""
+def _hidden_spans(marks: Iterable[Mark], until: float) -> list[tuple[float, float]]:
+    """Return when the window was hidden, in seconds from the run's start; `until` ends the last."""
+    spans = []
+    since: float | None = None
+    for mark in marks:
+        if mark.kind == HIDDEN and since is None:
+            since = mark.at
+        elif mark.kind == VISIBLE and since is not None:
+            spans.append((since, mark.at))
+            since = None
+    if since is not None:
+        spans.append((since, until))
+    return spans
+
+
+class RecentWrites:
+    """The writes per second that this member applied lately."""
 
     def __init__(self) -> None:
-        title = "Writes/s applied by this member, last minute"
-        self._place = make("div", "chart small", role="img", aria_label=title)
-        self.element = make("figure", "figure", make("figcaption", "", title), self._place)
-        self._plot: Plot | None = None
+        line = Line("writes/s", "--c-election", filled=True)
+        self.plot = Plot("recent", "Writes/s applied by this member, last minute", line)
+        self._samples: deque[tuple[float, float]] = deque()
+        self._last: tuple[float, int] | None = None
 
-    def show(self, samples: Sequence[tuple[float, float]]) -> None:
-        """Draw samples: seconds relative to now, and a rate."""
-        if self._plot is None:
-            if not is_loaded():
-                return
-            lines = (Line("writes/s", "--c-election", filled=True),)
-            axes = Axes(height=90, unit="s", x_range=(-RECENT_SECONDS, 0))
-            self._plot = Plot(self._place, lines, axes)
-        self._plot.clear()
-        for at, rate in samples:
-            self._plot.add(round(at, 1), (round(rate),))
-        self._plot.draw()
+    def add(self, now: float, writes: int) -> None:
+        """Add a sample: the number of writes applied until now."""
+        if self._last is not None and now > self._last[0]:
+            increase = max(0, writes - self._last[1])
+            self._samples.append((now, round(increase / (now - self._last[0]))))
+        self._last = (now, writes)
+        while self._samples and self._samples[0][0] < now - _RECENT_SECONDS:
+            self._samples.popleft()
 
-    def redraw(self) -> None:
-        """Use new colours from the next `show` on."""
-        if self._plot is not None:
-            self._plot.destroy()
-            self._plot = None
-
-    def resize(self) -> None:
-        """Adapt to a new width."""
-        if self._plot is not None:
-            self._plot.resize()
+    def draw(self, now: float) -> None:
+        """Paint the chart."""
+        axes = Axes(height=90, unit="s", x_range=(-_RECENT_SECONDS, 0))
+        self.plot.draw(axes, [(at - now, rate) for at, rate in self._samples])

@@ -1,148 +1,190 @@
-"""Draws the form of a run: presets, fields with their errors, and the buttons."""
+"""The form of a run: reads the fields into a plan, or finds what is wrong with each field."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from functools import partial
-from typing import Any
+from typing import Final, NamedTuple
 
-from bench.plan import Plan
-from bench.view.dom import Text, button, panel
-from bench.view_models.form import (
-    DEFAULTS,
-    FIELDS,
-    PRESETS,
-    Field,
-    Form,
-    read_form,
-    selected_preset,
+from bench.plan import InvalidPlan, Plan
+from bench.view.parts import button, number_field
+from wraft.web import html as h
+
+MAX_ISOLATION: Final = 120
+"""The longest time in seconds that a user can isolate the member."""
+
+_GROUPED: Final = re.compile(r"\d{1,3}(,\d{3})+(\.\d*)?")
+
+
+class Field(NamedTuple):
+    """A number that the user can change."""
+
+    name: str  # of the plan's setting
+    label: str
+    unit: str
+    whole: bool = False
+    percent: bool = False  # of a share from 0 to 1
+    loop: str = ""  # the loop that has this field; "": both
+
+
+FIELDS: Final = (
+    Field("outstanding", "Concurrency", "", whole=True, loop="closed"),
+    Field("rate", "Rate", "operations/s", loop="open"),
+    Field("payload", "Command size", "bytes", whole=True),
+    Field("reads", "Reads", "%", percent=True),
+    Field("seconds", "Duration", "seconds"),
+    Field("warm_up", "Warm-up", "seconds"),
 )
-from wraft.web.elements import listen, make
 
-_LOOPS = (("closed", "Fixed number at a time"), ("open", "Fixed rate"))
+DEFAULTS: Final = {
+    "loop": "closed",
+    "outstanding": "1",
+    "rate": "500",
+    "payload": "60",
+    "reads": "0",
+    "seconds": "20",
+    "warm_up": "2",
+}
+"""The first texts of the fields."""
+
+PRESETS: Final = {
+    "One at a time": {"loop": "closed", "outstanding": "1", "reads": "0"},
+    "256 at a time": {"loop": "closed", "outstanding": "256", "reads": "0"},
+    "50 % reads": {"loop": "closed", "outstanding": "256", "reads": "50"},
+    "500 per second": {"loop": "open", "rate": "500", "reads": "0"},
+}
+"""Texts for some of the fields; the others keep theirs."""
+
+_LOOPS: Final = {"closed": "Fixed number at a time", "open": "Fixed rate"}
 
 
-class FormView:
+class RunForm:
     """Calls `start` with a valid plan, and `stop`."""
 
     def __init__(self, start: Callable[[Plan], None], stop: Callable[[], None]) -> None:
-        self._start = start
-        self._running: bool | None = None
-        self._inputs: dict[str, Any] = {}
-        self._fields: dict[str, Any] = {}
-        self._errors: dict[str, Text] = {}
-        self._loops = {
-            name: make(
-                "input", "", type="radio", name="loop", value=name, data_testid=f"loop-{name}"
-            )
-            for name, _ in _LOOPS
-        }
-        self._presets = {
-            preset.name: button(preset.name, partial(self._fill, preset.texts), "chip")
-            for preset in PRESETS
-        }
-        self._start_button = make(
-            "button", "main", "Start", type="submit", data_testid="bench-start"
-        )
-        self._stop_button = button("Stop", stop, "main stop", data_testid="bench-stop")
-        self._settings = self._make_settings()
-        self._form = make(
-            "form",
-            "",
-            self._settings,
-            make("p", "buttons", self._start_button, self._stop_button),
-            novalidate="",
-        )
-        listen(self._form, "submit", self._on_submit)
-        listen(self._form, "input", self._on_input)
-        presets = self._presets.values()
-        self.element = panel(
-            "Run a benchmark",
-            make("div", "chips", *presets, role="group", aria_label="Presets"),
-            self._form,
-            id_="run",
-        )
+        self._start, self._stop = start, stop
         self._texts = dict(DEFAULTS)
-        self._fill(DEFAULTS)
-        self.show(running=False, complete=False)
+        self._submissions = 0
+        self._focused = ""  # the first invalid field of the last submission; "": the button
 
-    def show(self, *, running: bool, complete: bool) -> None:
-        """Show the button to start or to stop.
-
-        :param complete: the cluster has all its voters. A run of fewer would say nothing about it
-        """
-        if bool(self._start_button.disabled) == complete:
-            self._start_button.disabled = not complete
-        if running == self._running:
-            return
-        first, self._running = self._running is None, running
-        had_focus = self._form.contains(self._form.ownerDocument.activeElement)
-        self._start_button.hidden, self._stop_button.hidden = running, not running
-        self._settings.disabled = running
-        for preset in self._presets.values():
-            preset.disabled = running
-        if had_focus and not first:  # the element that had it is hidden or disabled now
-            (self._stop_button if running else self._start_button).focus()
-
-    def _make_settings(self) -> Any:
-        loops = make(
-            "div",
-            "loops",
-            *(make("label", "", self._loops[name], label) for name, label in _LOOPS),
-            role="radiogroup",
-            aria_label="When operations start",
+    def view(self, *, running: bool, complete: bool) -> h.Element:
+        """The form. A run can start only if the cluster is `complete`: it has all its voters."""
+        action = h.button(
+            "Stop" if running else "Start",
+            class_=["main", running and "stop"],
+            disabled=not (running or complete),
+            autofocus=not self._focused and self._submissions,
+            data_testid="bench-stop" if running else "bench-start",
         )
-        fields = make("div", "fields", *(self._make_field(field) for field in FIELDS))
-        return make("fieldset", "", make("legend", "unseen", "Settings"), loops, fields)
-
-    def _make_field(self, field: Field) -> Any:
-        name = f"bench-field-{field.name}"
-        entry = make(
-            "input",
-            "",
-            id=name,
-            inputmode="numeric" if field.whole else "decimal",
-            autocomplete="off",
-            aria_describedby=f"{name}-error",
-            data_testid=f"field-{field.name}",
+        settings = self._settings(tuple(self._texts.items()), self._submissions)
+        return h.form(
+            h.fieldset(settings, disabled=running, aria_label="Settings"),
+            action,
+            on_submit=lambda **_: self._stop() if running else self._submit(),
         )
-        error = Text(make("p", "form-error", id=f"{name}-error", role="alert"))
-        self._inputs[field.name], self._errors[field.name] = entry, error
-        label = make("label", "", field.label, make("small", "", f" {field.unit}"), for_=name)
-        made = self._fields[field.name] = make("div", "field", label, entry, error.element)
-        return made
 
-    def _fill(self, texts: Mapping[str, str]) -> None:
-        self._texts.update(texts)
-        for name, entry in self._inputs.items():
-            if name in texts:
-                entry.value = texts[name]
-        self._loops[self._texts["loop"]].checked = True
-        self._check()
+    @h.memo
+    def _settings(self, items: tuple[tuple[str, str], ...], submissions: int) -> h.Element:
+        texts = dict(items)
+        errors = read_form(texts).errors
 
-    def _on_input(self, _event: Any) -> None:
-        self._texts = {name: str(entry.value) for name, entry in self._inputs.items()}
-        self._texts["loop"] = "open" if self._loops["open"].checked else "closed"
-        self._check()
+        def preset(name: str) -> h.Element:
+            fill = partial(self._texts.update, PRESETS[name])
+            selected = PRESETS[name].items() <= texts.items()
+            return button(name, class_="chip", aria_pressed=selected, on_click=fill)
 
-    def _check(self) -> Form:
-        """Read the form; show the fields of its loop, their errors, and the preset."""
-        form = read_form(self._texts)
-        for field in FIELDS:
-            self._fields[field.name].hidden = field.loop not in {"", self._texts["loop"]}
-            error = form.errors.get(field.name, "")
-            self._errors[field.name].set(error)
-            self._inputs[field.name].setAttribute("aria-invalid", "true" if error else "false")
-        selected = selected_preset(self._texts)
-        for name, preset in self._presets.items():
-            preset.setAttribute("aria-pressed", "true" if name == selected else "false")
-        return form
+        def loop(name: str) -> h.Element:
+            choose, chosen = partial(self._set, "loop"), name == texts["loop"]
+            radio = h.input(type="radio", name="loop", value=name, checked=chosen, on_change=choose)
+            return h.label(radio, _LOOPS[name])
 
-    def _on_submit(self, event: Any) -> None:
-        event.preventDefault()
-        form = self._check()
-        if form.plan is not None and not self._running:
-            self._start(form.plan)
-        for name in form.errors:
-            self._inputs[name].focus()
-            return
+        def setting(field: Field) -> h.Element:
+            name = f"field-{field.name}"
+            entry = number_field(
+                name,
+                errors.get(field.name, ""),
+                value=texts[field.name],
+                inputmode="numeric" if field.whole else "decimal",
+                autofocus=field.name == self._focused and submissions,
+                on_input=partial(self._set, field.name),
+                data_testid=name,
+            )
+            label = h.label(field.label, h.small(f" {field.unit}"), for_=f"bench-{name}")
+            return h.div(label, entry, class_="field", hidden=field.loop not in {"", texts["loop"]})
+
+        return h.div(
+            h.div(map(preset, PRESETS), class_="chips", role="group", aria_label="Presets"),
+            h.div(map(loop, _LOOPS), class_="loops", role="radiogroup", aria_label="Pacing"),
+            h.div(map(setting, FIELDS), class_="fields"),
+            key="settings",
+        )
+
+    def _set(self, name: str, text: str) -> None:
+        self._texts[name] = text
+
+    def _submit(self) -> None:
+        plan, errors = read_form(self._texts)
+        self._submissions += 1
+        self._focused = next(iter(errors), "")
+        if plan is not None:
+            self._start(plan)
+
+
+class Form(NamedTuple):
+    """A plan, or the error messages by field name."""
+
+    plan: Plan | None
+    errors: dict[str, str]
+
+
+def read_form(texts: Mapping[str, str]) -> Form:
+    """Read the fields of the selected loop."""
+    loop = "open" if texts["loop"] == "open" else "closed"
+    values: dict[str, float] = {}
+    errors: dict[str, str] = {}
+    for field in FIELDS:
+        if field.loop in {"", loop}:
+            try:
+                values[field.name] = _read(field, texts[field.name])
+            except InvalidPlan as error:
+                errors[field.name] = f"{str(error).replace(field.name, field.label, 1)}."
+    if errors:
+        return Form(None, errors)
+    return Form(Plan(loop=loop, **values), {})  # type: ignore[arg-type]  # whole numbers are ints
+
+
+def read_isolation_seconds(text: str) -> float:
+    """Read for how long to isolate the member.
+
+    :raises ValueError: the text is not a number, or is out of bounds
+    """
+    value = _number("Seconds", text)
+    if not 0.1 <= value <= MAX_ISOLATION:
+        raise ValueError(f"Seconds must be 0.1 to {MAX_ISOLATION}, not {text.strip()}")
+    return value
+
+
+def _read(field: Field, text: str) -> float:
+    value = _number(field.name, text)
+    if field.whole:
+        if not value.is_integer():
+            raise InvalidPlan(f"{field.name} must be a whole number, not {text.strip()}")
+        value = int(value)
+    if field.percent:
+        if not 0 <= value <= 100:
+            raise InvalidPlan(f"{field.name} must be 0 to 100 %, not {text.strip()}")
+        return value / 100
+    Plan(**{field.name: value})  # type: ignore[arg-type]  # checks the bounds of this setting
+    return value
+
+
+def _number(name: str, text: str) -> float:
+    text = text.strip()
+    # A comma anywhere else could be a decimal separator, so it is rejected.
+    plain = text.replace(",", "") if _GROUPED.fullmatch(text) else text
+    try:
+        return float(plain)
+    except ValueError:
+        found = f", not {text!r}" if text else ""
+        raise InvalidPlan(f"{name} must be a number{found}") from None

@@ -1,114 +1,121 @@
-"""Draws the log: strips coloured by term, their borders, and a bar for each other member."""
+"""The log as a coloured strip: its terms, what is committed, and how far each member is.
+
+It is drawn in two scales: all entries in memory, and the newest ones, in which members differ.
+"""
 
 from __future__ import annotations
 
-from typing import Any
+from itertools import pairwise
+from typing import Final
 
-from bench.view.dom import Attributes, Text, panel
-from bench.view_models.formatting import count
-from bench.view_models.log import LogModel, Position, Strip
-from wraft.web.elements import make
+from bench.formatting import ago, count
+from bench.view.members import Members
+from bench.view.parts import panel
+from wraft.core import Status
+from wraft.web import html as h
 
-_BORDERS = (("snapshot", "in the snapshot"), ("applied", "applied"), ("committed", "committed"))
+COLOURS: Final = 6
+"""The number of colours for terms, used in turn."""
 
+MIN_ENTRIES: Final = 64
+"""The smallest number of entries in the strip of the newest ones."""
 
-class _StripView:
-    """The log in one scale."""
-
-    def __init__(self, name: str) -> None:
-        self._segments = make("div", "segments")
-        self._borders = {kind: make("i", f"border {kind}") for kind, _ in _BORDERS}
-        self._uncommitted = make("div", "uncommitted")
-        bar = make("div", f"bar {name}", self._segments, self._uncommitted, *self._borders.values())
-        self._first, self._last = Text(make("span", "")), Text(make("span", ""))
-        scale = make("div", "scale", self._first.element, self._last.element)
-        self.element = make("div", "", bar, scale, aria_hidden="true")
-        self._shown: object = None
-        self._attributes = Attributes()
-
-    def show(self, strip: Strip) -> None:
-        self._first.set(count(strip.first))
-        self._last.set(count(strip.last))
-        if strip.segments != self._shown:
-            self._shown = strip.segments
-            self._segments.replaceChildren(
-                *(
-                    make(
-                        "span",
-                        f"term t{segment.colour}",
-                        f"{segment.term}" if segment.width > 8 else "",
-                        style=f"left: {segment.left}%; width: {segment.width}%",
-                        title=f"term {segment.term}",
-                    )
-                    for segment in strip.segments
-                )
-            )
-        for kind, place in (
-            ("snapshot", strip.snapshot),
-            ("applied", strip.applied),
-            ("committed", strip.committed),
-        ):
-            style = "display: none" if place is None else f"left: {place}%"
-            self._attributes.set(kind, self._borders[kind], "style", style)
-        committed = 0.0 if strip.committed is None else strip.committed
-        self._attributes.set("uncommitted", self._uncommitted, "style", f"left: {committed}%")
+_BORDERS: Final = {"snapshot": "in the snapshot", "applied": "applied", "committed": "committed"}
+_KEY: Final = h.ul(
+    (h.li(h.i(class_=["border", kind]), text) for kind, text in _BORDERS.items()),
+    h.li(h.i(class_="uncommitted"), "not committed"),
+    class_="key",
+    aria_hidden=True,
+    key="key",
+)
 
 
-class LogView:
+def log_panel(members: Members, *more: h.Child) -> h.Element:
     """The newest entries, the position of each other member in them, and the whole log."""
+    status = members.status
+    last = max(status.last_log_index, status.commit_index, 1)
+    matches = [peer.match_index for peer in status.progress.values()]
+    # A new leader knows 0 of its followers; entries before the first one cannot be shown.
+    lowest = max(status.first_log_index, min([status.commit_index, *filter(None, matches)]))
+    newest = range(max(last - _span(last - lowest) + 1, 1), last + 1)
+    whole = range(min(max(status.snapshot_index, 1), status.first_log_index), last + 1)
+    positions = (_position(members, one, newest) for one in members.ids if one != status.node_id)
+    return panel(
+        "log",
+        "Replicated log",
+        h.p(_describe(status), class_="unseen", data_testid="log-description"),
+        h.p("Newest entries, coloured by term", class_="caption"),
+        _strip(status, newest, "newest"),
+        h.ul(positions, class_="positions", data_testid="positions"),
+        h.p("All entries in memory", class_="caption"),
+        _strip(status, whole, "whole"),
+        _KEY,
+        more,
+    )
 
-    def __init__(self, *more: Any) -> None:
-        self._newest, self._whole = _StripView("newest"), _StripView("whole")
-        self._positions = make("ul", "positions", data_testid="positions")
-        self._description = Text(make("p", "unseen", data_testid="log-description"))
-        self._shape: object = None
-        self._texts: dict[str, tuple[Text, Text, Any]] = {}
-        self._attributes = Attributes()
-        key = make(
-            "ul",
-            "key",
-            *(make("li", "", make("i", f"border {kind}"), text) for kind, text in _BORDERS),
-            make("li", "", make("i", "uncommitted"), "not committed"),
-            aria_hidden="true",
-        )
-        self.element = panel(
-            "Replicated log",
-            self._description.element,
-            make("p", "caption", "Newest entries, coloured by term"),
-            self._newest.element,
-            self._positions,
-            make("p", "caption", "All entries in memory"),
-            self._whole.element,
-            key,
-            *more,
-            id_="log",
-        )
 
-    def show(self, log: LogModel) -> None:
-        """Draw the log."""
-        self._description.set(log.description)
-        self._newest.show(log.newest)
-        self._whole.show(log.whole)
-        shape = [(position.member, position.name) for position in log.positions]
-        if shape != self._shape:
-            self._shape = shape
-            self._texts.clear()
-            self._attributes = Attributes()
-            self._positions.replaceChildren(*(self._make(each) for each in log.positions))
-        for position in log.positions:
-            text, source, bar = self._texts[position.member]
-            text.set(position.text)
-            source.set(position.source)
-            self._attributes.set(position.member, bar, "style", f"width: {position.percent}%")
+def _position(members: Members, member: str, entries: range) -> h.Child:
+    """How far another member's log matches this one, as far as this member knows."""
+    status = members.status
+    if member in status.progress:
+        index, source = status.progress[member].match_index, "from the leader"
+        text = count(index) if index else "not known yet"
+        if index and (behind := status.last_log_index - index):
+            text += f", {count(behind)} behind"
+    elif member in members.reports:
+        # The log has grown since the report, so how far the member is behind is unknown.
+        index = members.reports[member].last_index
+        text, source = count(index), f"reported {ago(members.ages[member])}"
+    else:
+        return None
+    return h.li(
+        h.span(members.name(member), " ", h.b(text), h.small(source), class_="position-text"),
+        h.span(h.i(style=f"width: {_end(index, entries):.2%}"), class_="position-bar"),
+    )
 
-    def _make(self, position: Position) -> Any:
-        text, source = Text(make("b", "")), Text(make("small", ""))
-        bar = make("i", "")
-        self._texts[position.member] = (text, source, bar)
-        name = make("span", "", position.name)
-        return make(
-            "li",
-            "",
-            make("span", "position-text", name, text.element, source.element),
-            make("span", "position-bar", bar, aria_hidden="true"),
-        )
+
+def _strip(status: Status, entries: range, name: str) -> h.Element:
+    terms = []
+    for (start, term), (stop, _) in pairwise([*status.log_terms, (entries.stop, 0)]):
+        left = _end(start - 1, entries)
+        if width := _end(stop - 1, entries) - left:
+            style, look = f"left: {left:.2%}; width: {width:.2%}", f"term t{term % COLOURS}"
+            terms.append(
+                h.span(width > 0.08 and term, class_=look, style=style, title=f"term {term}")
+            )
+    indexes = status.snapshot_index, status.applied_index, status.commit_index
+    borders = (
+        h.i(class_=f"border {kind}", style=f"left: {_end(index, entries):.2%}")
+        for kind, index in zip(_BORDERS, indexes, strict=True)
+        if index and index >= entries.start - 1
+    )
+    hatched = h.div(class_="uncommitted", style=f"left: {_end(status.commit_index, entries):.2%}")
+    scale = h.div(h.span(count(entries[0])), h.span(count(entries[-1])), class_="scale")
+    return h.div(h.div(terms, hatched, borders, class_=f"bar {name}"), scale, aria_hidden=True)
+
+
+def _end(index: int, entries: range) -> float:
+    """Return where an entry ends in a strip, from 0 to 1."""
+    return min(1.0, max(0.0, (index + 1 - entries.start) / len(entries)))
+
+
+def _span(needed: int) -> int:
+    """Return a power of two of entries, so that the scale seldom changes."""
+    span = MIN_ENTRIES
+    while span < needed * 4 // 3:
+        span *= 2
+    return span
+
+
+def _describe(status: Status) -> str:
+    terms = [term for _, term in status.log_terms]
+    parts = [
+        f"The last entry of the log is {count(status.last_log_index)}",
+        f"committed up to {count(status.commit_index)}",
+        f"applied up to {count(status.applied_index)}",
+    ]
+    if status.snapshot_index:
+        parts.append(f"snapshot up to {count(status.snapshot_index)}")
+    if terms:
+        parts.append(f"terms {terms[0]} to {terms[-1]}" if len(terms) > 1 else f"term {terms[0]}")
+    return f"{'; '.join(parts)}."

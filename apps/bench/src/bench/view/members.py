@@ -1,116 +1,150 @@
-"""Draws the members as cards, and the links between them as a table."""
+"""One card for each member, and a table of the connections between them.
+
+Each comes from that member's last report, and from whether this member is connected to it.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping
+from typing import NamedTuple
 
-from bench.view.dom import Attributes, Text, panel
-from bench.view_models.members import SELF, Card, Cell
-from wraft.web.elements import make
+from bench.formatting import ago, count, milliseconds, rate, short, size
+from bench.member_reports import Report
+from bench.report_schedule import STALE_AFTER
+from bench.view.parts import panel, scrollable
+from wraft.core import Status
+from wraft.web import html as h
 
-
-class MembersView:
-    """A list of cards. It makes new elements only when the members or the rows change."""
-
-    def __init__(self) -> None:
-        self._list = make("ul", "cards", data_testid="cards")
-        self.element = panel("Members", self._list, id_="members")
-        self._shape: object = None
-        self._texts: dict[tuple[str, str], Text] = {}
-        self._meters: dict[str, Any] = {}
-        self._lamps: dict[str, Any] = {}
-        self._attributes = Attributes()
-
-    def show(self, cards: Sequence[Card]) -> None:
-        """Draw the cards."""
-        shape = [(card.member, [label for label, _ in card.rows]) for card in cards]
-        if shape != self._shape:
-            self._shape = shape
-            self._texts.clear()
-            self._attributes = Attributes()
-            self._list.replaceChildren(*(self._make(card) for card in cards))
-        for card in cards:
-            self._fill(card)
-
-    def _make(self, card: Card) -> Any:
-        lamp = self._lamps[card.member] = make("span", "lamp", aria_hidden="true")
-        meter = self._meters[card.member] = make("span", "")
-        facts = make("dl", "")
-        for label, _ in card.rows:
-            facts.append(make("dt", "", label), self._text(card, label, "dd"))
-        title, role = self._text(card, "title"), self._text(card, "role", "span", "role")
-        return make(
-            "li",
-            "card",
-            make("h3", "", lamp, title, role),
-            self._text(card, "note", "p", "quiet"),
-            facts,
-            make("div", "meter", meter, aria_hidden="true"),
-            self._text(card, "run", "p", "card-run"),
-            data_member=card.member,
-        )
-
-    def _text(self, card: Card, name: str, tag: str = "span", class_name: str = "") -> Any:
-        text = Text(make(tag, class_name, data_fact=name.lower()))
-        self._texts[card.member, name] = text
-        return text.element
-
-    def _fill(self, card: Card) -> None:
-        member = card.member
-        for name, text in (
-            ("title", card.title),
-            ("role", card.role),
-            ("note", card.note),
-            ("run", card.run),
-            *card.rows,
-        ):
-            self._texts[member, name].set(text)
-        self._attributes.set(member, self._lamps[member], "class", f"lamp {card.level}")
-        share = f"width: {card.storage * 100:.1f}%"
-        self._attributes.set(member, self._meters[member], "style", share)
+_LEVELS = {"connected": "ok", "connecting": "warning", "waiting": "error"}
 
 
-class LinksView:
-    """A table. It is small and seldom changes, so each change makes all cells again."""
+class Members(NamedTuple):
+    """What this window knows about the members."""
 
-    def __init__(self) -> None:
-        self._table = make("table", "", data_testid="links")
-        self.element = panel(
-            "Connections",
-            make(
-                "div",
-                "scroll",
-                self._table,
-                tabindex="0",
-                role="region",
-                aria_label="Connections between the members",
-            ),
-            id_="links",
-        )
-        self._shown: object = None
+    status: Status
+    reports: Mapping[str, Report]  # including a current one of this member
+    ages: Mapping[str, float | None]  # of the other reports, in seconds
 
-    def show(self, names: Sequence[str], rows: Sequence[Sequence[Cell]]) -> None:
-        """Draw one row per member; `names` are the members' names."""
-        model = (tuple(names), tuple(map(tuple, rows)))
-        if model == self._shown:
-            return
-        self._shown = model
-        head = make(
-            "tr",
-            "",
-            make("th", "", "from \N{RIGHTWARDS ARROW} to", scope="col"),
-            *(make("th", "", name, scope="col") for name in names),
-        )
-        body = [
-            make("tr", "", make("th", "", name, scope="row"), *map(_cell, row))
-            for name, row in zip(names, rows, strict=True)
-        ]
-        self._table.replaceChildren(make("thead", "", head), make("tbody", "", *body))
+    @property
+    def ids(self) -> list[str]:
+        """The members, in the same order in all windows."""
+        status, reports = self.status, self.reports
+        known = {status.node_id, *status.voters, *status.outgoing, *status.learners}
+        known.update(status.connected)
+        return sorted(known, key=lambda one: (reports[one].host if one in reports else "~", one))
+
+    def name(self, member: str) -> str:
+        """Return the host name of a member's window, with its short id if that is ambiguous."""
+        if (report := self.reports.get(member)) is None:
+            return short(member)
+        name = report.host.partition(".")[0].partition(":")[0] or short(member)
+        same = [one for one, other in self.reports.items() if other.host == report.host]
+        is_ambiguous = any(one != member and one in self.ids for one in same)
+        return f"{name} {short(member)}" if is_ambiguous else name
+
+    def is_connected(self, member: str) -> bool:
+        """Whether it is this member, or connected to it."""
+        return member == self.status.node_id or member in self.status.connected
+
+    def run(self, member: str) -> str:
+        """Describe the run in a member's window; "" if it has none, or its report is stale."""
+        age = self.ages.get(member, 0)
+        return self.reports[member].run if age is not None and age < STALE_AFTER else ""
 
 
-def _cell(cell: Cell) -> Any:
-    if cell == SELF:
-        return make("td", "self", make("span", "unseen", "itself"))
-    state = make("span", f"state {cell.level}", cell.state)
-    return make("td", "", state, f" {cell.round_trip}", make("small", "", cell.details))
+def missing_members(status: Status) -> int:
+    """How many more windows must join before the cluster has all its voters."""
+    if len(status.voters) >= status.target_size:
+        return 0
+    here = {*status.voters, *status.learners} & {status.node_id, *status.connected}
+    return max(1, status.target_size - len(here))  # the last ones are learners for a moment
+
+
+def members_panel(members: Members, durability: str) -> h.Element:
+    """A card for each member."""
+    cards = (_card(members, member, durability) for member in members.ids)
+    return panel("members", "Members", h.ul(cards, class_="cards", data_testid="cards"))
+
+
+def _card(members: Members, member: str, durability: str) -> h.Element:
+    status, report = members.status, members.reports.get(member)
+    own, connected = member == status.node_id, members.is_connected(member)
+    used, run = 0.0, None
+    if report is None:
+        note, facts = "no report yet", [("Membership", _membership(status, member))]
+    else:
+        source = "this window" if own else ago(members.ages[member])
+        note = f"{source}, {'visible' if report.visible else 'hidden'}"
+        facts = [*_rows(report), ("Durability", durability)]
+        used = report.storage_used / report.storage_quota if report.storage_quota else 0
+        run = f"Running: {report.run} ({rate(report.rate)}/s)" if members.run(member) else None
+    return h.li(
+        h.h3(
+            h.span(class_=["lamp", (status.error if own else not connected) and "error"]),
+            h.span(members.name(member), data_fact="title"),
+            h.span(report.role if report else None, class_="role"),
+        ),
+        h.p(note if connected else f"not connected; {note}", class_="quiet"),
+        h.dl(_fact(member, *fact) for fact in [("Id", short(member)), *facts]),
+        h.div(h.span(style=f"width: {used:.1%}"), class_="meter"),
+        h.p(run, class_="card-run", data_fact="run"),
+        class_="card",
+    )
+
+
+@h.memo
+def _fact(member: str, label: str, value: str) -> h.Element:
+    return h.div(h.dt(label), h.dd(value), key=(member, label))
+
+
+def _rows(report: Report) -> tuple[tuple[str, str], ...]:
+    return (
+        ("Term", count(report.term)),
+        ("Leader", "none" if report.leader is None else short(report.leader)),
+        ("Vote", "none" if report.voted_for is None else short(report.voted_for)),
+        ("Last entry", count(report.last_index)),
+        ("Committed", count(report.commit_index)),
+        ("Applied", count(report.applied_index)),
+        ("Snapshot", count(report.snapshot_index) if report.snapshot_index else "none"),
+        ("Storage", _storage(report)),
+        ("Version", report.version),
+    )
+
+
+def _storage(report: Report) -> str:
+    used = size(report.storage_used)
+    return f"{used} of {size(report.storage_quota)}" if report.storage_quota else used
+
+
+def _membership(status: Status, member: str) -> str:
+    if member in status.voters:
+        return "voter"
+    return "learner" if member in status.learners else "none yet"
+
+
+def links_panel(members: Members) -> h.Element:
+    """A table of the connections from each row's member to each column's member."""
+    names = {member: members.name(member) for member in members.ids}
+    head = h.tr(h.th(name, scope="col") for name in ["from → to", *names.values()])
+    rows = (
+        h.tr(h.th(name, scope="row"), (_cell(members, sender, receiver) for receiver in names))
+        for sender, name in names.items()
+    )
+    table = h.table(h.thead(head), h.tbody(rows), data_testid="links")
+    return panel("links", "Connections", scrollable(table, aria_label="Table of connections"))
+
+
+def _cell(members: Members, sender: str, receiver: str) -> h.Element:
+    if sender == receiver:
+        return h.td(h.span("itself", class_="unseen"), class_="self")
+    if sender not in members.reports or not members.is_connected(sender):
+        return h.td("unknown", class_="state")
+    link = next((one for one in members.reports[sender].links if one.peer == receiver), None)
+    if link is None:
+        return h.td("no link", class_="state error")
+    state = h.span(link.state, class_=["state", _LEVELS.get(link.state)])
+    if link.state != "connected":
+        return h.td(state)
+    round_trip = link.round_trip is not None and f" {milliseconds(link.round_trip)}"
+    details = h.small(f"{size(link.buffered)} queued", link.path and f", {link.path}")
+    return h.td(state, round_trip, details)

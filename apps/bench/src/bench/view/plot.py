@@ -1,18 +1,17 @@
-"""One chart, drawn by uPlot. No other module uses that library.
-
-The data is in JavaScript arrays, so that a new point costs the same however many there are.
-"""
+"""One chart, drawn by uPlot. No other module uses that library."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 import js
-from js import Array, Object, getComputedStyle
+import msgspec
+from js import JSON, Object, getComputedStyle, matchMedia
 from pyodide.ffi import create_proxy, jsnull, to_js
 
-from bench.view_models.charts import log_range
+from wraft.web import html as h
 
 FONT = "11px system-ui, sans-serif"
 
@@ -38,66 +37,47 @@ class Axes(NamedTuple):
     key: str = ""  # charts with the same key share their cursor
 
 
-def is_loaded() -> bool:
-    """Return whether uPlot has been loaded; the page can start before."""
-    return hasattr(js, "uPlot")
-
-
 class Plot:
-    """A chart in the element `root`.
+    """A chart. Put its `element` into a view.
 
     :param decorate: draws more onto uPlot's canvas after the chart
     """
 
     def __init__(
-        self,
-        root: Any,
-        lines: Sequence[Line],
-        axes: Axes,
-        decorate: Callable[[Any], None] | None = None,
+        self, name: str, title: str, *lines: Line, decorate: Callable[[Any], None] | None = None
     ) -> None:
-        self._root = root
+        mount = partial(setattr, self, "_root")
+        place = h.div(
+            class_="chart",
+            role="img",
+            aria_label=title,
+            on_mount=mount,
+            data_testid=f"chart-{name}",
+        )
+        self.element = h.figure(h.figcaption(title), place, class_=["figure", name], key=name)
         self._lines = lines
-        self._data = Array.new(*(Array.new() for _ in range(len(lines) + 1)))
-        self._columns = [self._data[number] for number in range(len(lines) + 1)]
-        self._proxies: list[Any] = []
-        self._width = max(int(root.clientWidth), 120)
-        self._plot = js.uPlot.new(self._options(axes, decorate), self._data, root)
+        self._hooks = {"draw": [create_proxy(decorate)]} if decorate else {}
+        self._log_range = create_proxy(lambda _plot, low, high, _key: to_js(_log_range(low, high)))
+        self._dark = matchMedia("(prefers-color-scheme: dark)")
+        self._root: Any = None
+        self._plot: Any = None
+        self._layout: object = None
 
-    def add(self, at: float, values: Sequence[float | None]) -> None:
-        """Add a point, with None for series without a value. `draw` makes it visible."""
-        self._columns[0].push(at)
-        for column, value in zip(self._columns[1:], values, strict=True):
-            column.push(jsnull if value is None else value)
+    def draw(self, axes: Axes, rows: Sequence[Sequence[float | None]]) -> None:
+        """Draw rows of an x value and a value for each line. The legend shows the last row."""
+        if self._root is None or not hasattr(js, "uPlot"):  # The page does not wait for uPlot.
+            return
+        columns = list(zip(*rows, strict=True)) or [()] * (len(self._lines) + 1)
+        data = JSON.parse(msgspec.json.encode(columns).decode())
+        if (layout := (axes, js.innerWidth, self._dark.matches)) != self._layout:
+            if self._plot is not None:
+                self._plot.destroy()
+            self._layout, self._plot = layout, js.uPlot.new(self._options(axes), data, self._root)
+        self._plot.setData(data)
+        if rows and self._plot.cursor.idx in (jsnull, None):
+            self._plot.setLegend(idx=len(rows) - 1)
 
-    def clear(self) -> None:
-        """Remove all points."""
-        for column in self._columns:
-            column.length = 0
-
-    def draw(self) -> None:
-        """Draw all points."""
-        self._plot.setData(self._data)
-        if self._plot.cursor.idx is jsnull or self._plot.cursor.idx is None:
-            last = self._columns[0].length - 1
-            if last >= 0:
-                self._plot.setLegend(to_js({"idx": last}, dict_converter=Object.fromEntries))
-
-    def resize(self) -> None:
-        """Adapt to the width of the element."""
-        width = max(int(self._root.clientWidth), 120)
-        if width != self._width:
-            self._width = width
-            size = {"width": width, "height": int(self._plot.height)}
-            self._plot.setSize(to_js(size, dict_converter=Object.fromEntries))
-
-    def destroy(self) -> None:
-        """Remove the chart from the document."""
-        self._plot.destroy()
-        for proxy in self._proxies:
-            proxy.destroy()
-
-    def _options(self, axes: Axes, decorate: Callable[[Any], None] | None) -> Any:
+    def _options(self, axes: Axes) -> Any:
         text, grid = (colour_of(self._root, name) for name in ("--quiet", "--grid"))
         axis = {
             "stroke": text,
@@ -109,9 +89,7 @@ class Plot:
         if axes.x_range is not None:
             scale_x["range"] = list(axes.x_range)
         elif axes.log_x:  # uPlot's own range ends at the next power of ten
-            scale_x["range"] = self._proxy(
-                lambda _plot, least, most, _key: to_js(log_range(least, most))
-            )
+            scale_x["range"] = self._log_range
         scale_y: dict[str, Any] = {"distr": 3 if axes.log_y else 1}
         if not axes.log_y:
             scale_y["range"] = {
@@ -119,7 +97,7 @@ class Plot:
                 "max": {"pad": 0.1, "soft": 1, "mode": 1},
             }
         options = {
-            "width": self._width,
+            "width": max(int(self._root.clientWidth), 120),
             "height": axes.height,
             "padding": [8, 12, 0, 0],
             "scales": {"x": scale_x, "y": scale_y},
@@ -133,14 +111,9 @@ class Plot:
                 "drag": {"x": False, "y": False},
                 "points": {"size": 6},
             },
+            "hooks": self._hooks,
         }
-        if decorate is not None:
-            options["hooks"] = {"draw": [self._proxy(decorate)]}
         return to_js(options, dict_converter=Object.fromEntries)
-
-    def _proxy(self, call: Callable[..., Any]) -> Any:
-        self._proxies.append(create_proxy(call))
-        return self._proxies[-1]
 
     def _series(self, line: Line) -> dict[str, Any]:
         stroke = colour_of(self._root, line.colour)
@@ -153,8 +126,7 @@ class Plot:
         if line.filled:
             series["fill"] = stroke.replace("rgb(", "rgba(").replace(")", ", 0.14)")
         if line.stepped:
-            stepped = to_js({"align": 1}, dict_converter=Object.fromEntries)
-            series["paths"] = js.uPlot.paths.stepped(stepped)
+            series["paths"] = js.uPlot.paths.stepped(align=1)
         return series
 
 
@@ -165,3 +137,17 @@ def colour_of(root: Any, name: str) -> str:
     colour = str(getComputedStyle(root).color)
     root.style.color = before
     return colour
+
+
+def _log_range(least: object, most: object) -> tuple[float, float]:
+    """Return the range of a logarithmic axis for data from `least` to `most`.
+
+    The arguments come from JavaScript, and are not numbers if there is no data. The range spans at
+    least a power of ten, or uPlot would search for one endlessly. It starts with a single digit,
+    from which uPlot computes the labelled lines.
+    """
+    if not isinstance(least, int | float) or not isinstance(most, int | float) or least <= 0:
+        return (0.1, 10.0)
+    mantissa, _, exponent = f"{least:.12e}".partition("e")
+    start = float(f"{mantissa[0]}e{exponent}")
+    return (start, max(float(most), start * 10.0))

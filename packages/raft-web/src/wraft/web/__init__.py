@@ -1,13 +1,12 @@
 """Build an app into a web page, and run it there as a member of a cluster.
 
-This module can be imported without a browser. Pages that manipulate the DOM directly also use
-`wraft.web.app` and `wraft.web.elements`.
+This module can be imported without a browser.
 """
 
 from wraft.web import html
-from wraft.web.app import CannotJoin, Person, Room
+from wraft.web.app import CannotJoin, FullRoom, Person, Room
 from wraft.web.joining import JoinedRoom, join
-from wraft.web.view import App
+from wraft.web.view import App, Root
 
-__all__ = ["App", "CannotJoin", "JoinedRoom", "Person", "Room", "html", "join"]
+__all__ = ["App", "CannotJoin", "FullRoom", "JoinedRoom", "Person", "Room", "Root", "html", "join"]
 __version__ = "0.1.0"

@@ -52,8 +52,8 @@ from contextlib import suppress
 from decimal import Decimal
 from enum import Enum
 from functools import cache, wraps
-from weakref import WeakValueDictionary
 from typing import Any, Final, NamedTuple, ParamSpec, Protocol, TypeAlias
+from weakref import WeakValueDictionary
 
 import msgspec
 

@@ -173,6 +173,8 @@ class _ViewPage:
 class Root:
     """Renders a view into a DOM element and dispatches its events. Requires a browser.
 
+    Use it instead of `App` in a page that decides for itself when to draw.
+
     :param refresh: schedules a call of `draw`
     :param report: called with any exception that a handler raises
     """

@@ -1,6 +1,8 @@
-"""Formats numbers for people."""
+"""Formats numbers and plans for people."""
 
 from __future__ import annotations
+
+from bench.plan import Plan
 
 NONE = "\N{EN DASH}"
 """The text for a missing number."""
@@ -60,3 +62,18 @@ def iterations(number: int, took: float) -> str:
     noun = "iteration" if number == 1 else "iterations"
     speed = number / took if took > 0 else 0.0
     return f"{count(number)} {noun} in {took:.1f} seconds ({rate(speed)} per second)"
+
+
+def describe(plan: Plan) -> str:
+    """Describe a plan: "256 at a time, 60 bytes, 50 % reads, 20 s after 2 s of warm-up"."""
+    parts = [
+        f"{count(plan.outstanding)} at a time"
+        if plan.loop == "closed"
+        else f"{plan.rate:,g} per second"
+    ]
+    parts.append(f"{count(plan.payload)} bytes")
+    if plan.reads:
+        parts.append(f"{plan.reads * 100:g} % reads")
+    warm_up = f" after {seconds(plan.warm_up)} of warm-up" if plan.warm_up else ""
+    parts.append(f"{seconds(plan.seconds)}{warm_up}")
+    return ", ".join(parts)

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import log
 
+from bench.formatting import count, describe, iterations, milliseconds, rate
 from bench.load.generator import Load
 from bench.load.runner import Runner
-from bench.measurement.histogram import Histogram
-from bench.measurement.timeline import Mark, Point
-from bench.plan import Plan
-from bench.view_models.charts import merge_bins
-from bench.view_models.form import describe
-from bench.view_models.formatting import count, iterations, milliseconds, rate
+from bench.measurement.histogram import BUCKET_RATIO, Histogram
+from bench.measurement.timeline import INTERVAL, Mark
 
 _RECENT = 4
 """Points that make the current rate: one second."""
+
+_MAX_BINS = 48
+"""The most bins that a small chart can show."""
+
+Rows = list[tuple[float | None, ...]]
 
 
 class RunModel:
@@ -24,14 +27,12 @@ class RunModel:
         self._runner = runner
         self._load: Load | None = None
         self._latencies = Histogram()
+        self._series: tuple[Rows, Rows] = [], []
 
-    def update(self) -> bool:
-        """Return whether another run has started since the last call."""
-        load = self._runner.load
-        if load is None or load is self._load:
-            return False
-        self._load = load
-        return True
+    def update(self) -> None:
+        """Follow the current run, if another one has started."""
+        if self._runner.load not in (None, self._load):
+            self._load, self._series = self._runner.load, ([], [])
 
     @property
     def running(self) -> bool:
@@ -39,19 +40,35 @@ class RunModel:
         return self._runner.load is not None
 
     @property
-    def plan(self) -> Plan | None:
-        """The plan of the run that is shown."""
-        return None if self._load is None else self._load.plan
+    def length(self) -> float:
+        """The planned seconds of the run, including its warm-up; 0 before the first run."""
+        return 0 if self._load is None else self._load.plan.warm_up + self._load.plan.seconds
 
     @property
     def description(self) -> str:
         """The current run's plan as a text; "" without a run."""
         return describe(self._load.plan) if self._load is not None and self.running else ""
 
-    @property
-    def points(self) -> Sequence[Point]:
-        """The points of its timeline so far."""
-        return () if self._load is None else self._load.recorder.timeline.points
+    def series(self) -> tuple[Rows, Rows]:
+        """Return the rows of the throughput and latency charts, up to the measurement's end."""
+        throughput, latency = self._series
+        points = self._load.recorder.timeline.points if self._load else []
+        for number in range(len(throughput), len(points)):
+            point = points[number]
+            if number and points[number - 1].measured and not point.measured:
+                break
+            # The end of a phase cuts an interval short, and one answer in 2 ms is not a rate.
+            is_short = point.seconds < INTERVAL / 2
+            recent = points[max(0, number - _RECENT) : number + 1] if is_short else [point]
+            took = sum(one.seconds for one in recent) or INTERVAL
+            writes = round(sum(one.writes for one in recent) / took)
+            reads = round(sum(one.reads for one in recent) / took)
+            errors = round(sum(one.errors for one in recent) / took)
+            throughput.append((point.at, writes, reads, errors or None))
+            # An interval without answers has no latency.
+            latencies = point.p50, point.p95, point.p99, point.max
+            latency.append((point.at, *(round(value, 2) or None for value in latencies)))
+        return self._series
 
     @property
     def marks(self) -> Sequence[Mark]:
@@ -72,7 +89,7 @@ class RunModel:
 
     def distribution(self) -> list[tuple[float, int]]:
         """Return the lower bound in milliseconds and the count of each latency bin."""
-        return merge_bins([(border * 1000, number) for border, number in self._latencies.buckets()])
+        return _merge_bins([(low * 1000, number) for low, number in self._latencies.buckets()])
 
     def figures(self) -> dict[str, str]:
         """Return the results so far by their names. Latencies are missing during the warm-up."""
@@ -111,3 +128,20 @@ class RunModel:
         if result.ended not in {"time", "iterations"}:
             sentences.append(f"The run ended early: {result.ended}.")
         return " ".join(sentences)
+
+
+def _merge_bins(buckets: Sequence[tuple[float, int]]) -> list[tuple[float, int]]:
+    """Merge the buckets of a histogram into few bins of equal width on a logarithmic scale.
+
+    The bins include empty ones, which a histogram leaves out: without them a chart would draw their
+    neighbours wider. An empty bin ends the list.
+    """
+    if not buckets:
+        return []
+    first = buckets[0][0]
+    places = [round(log(border / first) / log(BUCKET_RATIO)) for border, _ in buckets]
+    merged = -(-(places[-1] + 1) // _MAX_BINS)
+    counts = [0] * (places[-1] // merged + 2)
+    for place, (_, number) in zip(places, buckets, strict=True):
+        counts[place // merged] += number
+    return [(first * BUCKET_RATIO ** (place * merged), one) for place, one in enumerate(counts)]

@@ -2,7 +2,7 @@ import msgspec
 import pytest
 
 from bench.member_reports import LinkReport, Report
-from bench.view_models.report_schedule import (
+from bench.report_schedule import (
     IDLE_INTERVAL,
     MIN_INTERVAL,
     STALE_AFTER,

@@ -7,7 +7,7 @@ import pytest
 
 from bench.load.runner import Runner
 from bench.plan import Plan
-from bench.view_models.run import RunModel
+from bench.run import RunModel
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
 from wraft.core.config import Config
@@ -39,6 +39,7 @@ class Window:
 
     def start(self, **plan: Any) -> None:
         self.runner.start(Plan(**{"warm_up": 0.0, "seconds": 10.0, **plan}), lambda _: None)
+        self.model.update()
 
     def finish(self) -> None:
         while self.runner.load is not None:
@@ -52,15 +53,13 @@ def window() -> Window:
 
 def test_during_a_run_the_rate_is_that_of_the_last_second(window: Window) -> None:
     window.start(outstanding=2)
-    assert window.model.update()
-    assert not window.model.update(), "it is the same run"
     assert window.model.description == "2 at a time, 60 bytes, 10 s"
     window.loop.run(5)
     assert window.model.rate == pytest.approx(400, rel=0.05)
     window.subject.delay = 0.05
     window.loop.run(2)
     assert window.model.rate == pytest.approx(40, rel=0.05)
-    assert len(window.model.points) >= 27
+    assert len(window.model.series()[0]) >= 27
     figures = window.model.figures()
     assert figures["p50"].startswith(("4.9", "5.0"))
     assert (figures["max"], figures["errors"]) == ("50.0 ms", "0")
@@ -69,16 +68,22 @@ def test_during_a_run_the_rate_is_that_of_the_last_second(window: Window) -> Non
 
 def test_an_ended_run_is_shown_until_the_next_one(window: Window) -> None:
     window.start(outstanding=1, iterations=500)
-    window.model.update()
     window.finish()
     model = window.model
-    assert not model.update()
+    model.update()
     assert (model.running, model.description) == (False, "")
     assert model.figures()["rate"] == "200"
     assert model.summary() == "500 iterations in 2.5 seconds (200 per second)"
     assert model.verdict() == "Linearizable (500 of 500 operations checked)."
     window.start(outstanding=7)
-    assert model.update()
-    assert model.plan is not None
-    assert model.plan.outstanding == 7
+    assert model.description.startswith("7 at a time")
     assert model.verdict() == ""
+
+
+@pytest.mark.parametrize("seconds", [2.0, 2.02, 2.03])
+def test_a_short_interval_is_no_spike_in_chart_and_legend(window: Window, seconds: float) -> None:
+    window.subject.delay = 0.0208
+    window.start(seconds=seconds, warm_up=0.252)
+    window.finish()
+    rates = [row[1] for row in window.model.series()[0]]
+    assert rates == pytest.approx([48] * max(9, len(rates)), abs=5)

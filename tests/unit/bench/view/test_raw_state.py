@@ -1,4 +1,4 @@
-from bench.view_models.raw_state import raw_state
+from bench.view.raw_state import raw_state
 from tests.unit.statuses import make_status
 from wraft.core.observability.status import PeerStatus
 

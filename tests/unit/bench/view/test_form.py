@@ -1,14 +1,8 @@
 import pytest
 
 from bench.plan import Plan
-from bench.view_models.form import (
-    DEFAULTS,
-    PRESETS,
-    Preset,
-    read_form,
-    read_isolation_seconds,
-    selected_preset,
-)
+from bench.view.form import DEFAULTS, PRESETS, RunForm, read_form, read_isolation_seconds
+from tests.unit.bench.reports import show
 
 
 def texts(**changes: str) -> dict[str, str]:
@@ -42,11 +36,15 @@ def test_a_wrong_field_has_its_problem(name: str, text: str, error: str) -> None
     assert form.errors == {name: error}
 
 
-@pytest.mark.parametrize("preset", PRESETS, ids=lambda preset: preset.name)
-def test_a_preset_is_valid_and_is_shown_as_selected(preset: Preset) -> None:
-    assert read_form(texts(**preset.texts)).plan is not None
-    assert selected_preset(texts(**preset.texts)) == preset.name
-    assert selected_preset(texts(outstanding="77")) is None
+@pytest.mark.parametrize("preset", PRESETS)
+def test_a_preset_is_shown_as_selected_and_starts_a_run(preset: str) -> None:
+    plans: list[Plan] = []
+    form = RunForm(plans.append, plans.clear)
+    page = show(lambda: form.view(running=False, complete=True))
+    page.click(preset)
+    page.click("Start")
+    assert [one for one in PRESETS if page.find(one).attributes["aria-pressed"]] == [preset]
+    assert plans == [read_form(texts(**PRESETS[preset])).plan]
 
 
 def test_a_member_can_be_isolated_for_two_minutes_at_most() -> None:
