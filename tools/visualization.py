@@ -11,22 +11,21 @@ import json
 import sys
 from base64 import b64encode
 from collections.abc import Iterable, Iterator
-from html import escape
 from importlib import resources
 from pathlib import Path
 
-from visualization.drawing.circle import SYMBOLS, circle
-from visualization.drawing.logs import logs
-from visualization.lessons.catalogue import LESSONS
-from visualization.lessons.lesson import Course
-from visualization.story.words import KINDS
+from visualization.address import read_address
+from visualization.controls import Controls
+from visualization.drawing.panels import layout
 from wraft.web.builder import BuildError, Say
 from wraft.web.builder.archives import Program
+from wraft.web.builder.inspection import to_html
 from wraft.web.builder.pages import static_part
 from wraft.web.builder.project import sources
-from wraft.web.builder.pyodide import open_pyodide
+from wraft.web.builder.pyodide import npm_package, open_pyodide
 from wraft.web.builder.site import SiteFolder, app_program, write_python
 from wraft.web.builder.wheels import LOCK, Wheelhouse
+from wraft.web.html import nodes
 
 ROOT = Path(__file__).resolve().parent.parent
 STATIC = resources.files("visualization") / "static"
@@ -46,9 +45,10 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
         # Keep the sources in all wheels, because the page shows the core's code.
         app = app_program(house, "wraft-visualization", wheels)
         (config,) = write_python(out, pyodide, Program([], []), [app], is_local=True).configs
-    static = write_static(out)
+    static = write_static(out, npm_package("preact", root, cache, say))
     python = {"script": f"{static}python.mjs", **config}
-    files = [python["script"], f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
+    modules = [f"{static}{name}.mjs" for name in ("python", "view", "preact")]
+    files = [*modules, f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
     html = page(
         static=static,
         preloads="\n".join(map(preload, files)),
@@ -66,11 +66,13 @@ def preload(url: str) -> str:
     return f'<link rel="preload" href="{url}" as="fetch" crossorigin>'
 
 
-def write_static(out: SiteFolder) -> str:
+def write_static(out: SiteFolder, preact: Path) -> str:
     """Write the styles and scripts; return their folder."""
     own = ("from_disk.js", "start.mjs", "visualization.css")
     parts = {name: (STATIC / name).read_bytes() for name in own}
-    parts["python.mjs"] = static_part("python.mjs")
+    parts |= {name: static_part(name) for name in ("python.mjs", "view.mjs")}
+    parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
+    parts["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
     folder = f"static/{hashlib.sha256(b''.join(parts.values())).hexdigest()[:12]}/"
     for name, content in parts.items():
         out.write(folder + name, content)
@@ -92,23 +94,9 @@ def write_scripts(out: SiteFolder, files: Iterable[str]) -> Iterator[str]:
 
 def page(**values: str) -> str:
     """Return the HTML. It includes the first frame, because Python takes a while to start."""
-    course = Course(next(iter(LESSONS.values())))
-    values |= {
-        "circle": circle(course.history.world),
-        "logs": logs(course.history.world),
-        "title": escape(course.lesson.title),
-        "text": escape(course.text),
-        "lessons": "".join(
-            f'<button type="button" data-lesson="{escape(name)}">{escape(lesson.title)}</button>'
-            for name, lesson in LESSONS.items()
-        ),
-        "legend": "".join(
-            f'<li><svg viewBox="-12 -12 24 24" aria-hidden="true"><g class="symbol {kind} term-2">'
-            f"{SYMBOLS[kind]}</g></svg>{escape(text)}</li>"
-            for kind, text in KINDS.items()
-            if kind != "other"
-        ),
-    }
+    view = layout(Controls(read_address(""), print, autoplay=False))
+    picture = to_html(nodes([view()])).replace("<button ", "<button disabled ")
+    values["view"] = picture.replace(">Continue<", ">Starting Python …<")
     html = (STATIC / "page.html").read_text(encoding="utf-8")
     for name, value in values.items():
         html = html.replace(f"{{{{{name}}}}}", value)

@@ -11,7 +11,7 @@ from visualization.simulation.history import History
 from visualization.simulation.world import MEMBERS, Event, World
 from visualization.story.tell import tell
 from visualization.story.words import Happening
-from wraft.core.types import NodeId
+from wraft.core import NodeId
 
 Told = tuple[int, Happening]
 """An event's number and its description."""

@@ -3,9 +3,11 @@
 import importlib
 import inspect
 import re
+from collections.abc import Iterator
 from functools import reduce
-from html import escape
 from typing import Final
+
+from wraft.web import html as h
 
 _TOKENS: Final = re.compile(
     r'(?P<text>"""[\s\S]*?"""|f?"[^"\n]*"|f?\'[^\'\n]*\')'
@@ -30,11 +32,10 @@ def read_source(place: str) -> str:
         raise LookupError(f"there is no source of {place}") from error
 
 
-def colour(source: str) -> str:
-    """Return Python source as HTML, in which keywords, strings and comments have classes."""
-    parts, end = [], 0
+def highlight(source: str) -> Iterator[h.Child]:
+    """Render Python source, giving classes to keywords, strings and comments."""
+    end = 0
     for match in _TOKENS.finditer(source):
-        parts.append(escape(source[end : match.start()]))
-        parts.append(f'<span class="{match.lastgroup}">{escape(match[0])}</span>')
+        yield source[end : match.start()], h.span(match[0], class_=match.lastgroup)
         end = match.end()
-    return "".join([*parts, escape(source[end:])])
+    yield source[end:]

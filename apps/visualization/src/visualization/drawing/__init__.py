@@ -1,1 +1,1 @@
-"""The pictures as markup. Plain Python: the builder draws the first picture with it, too."""
+"""The views of the page. Plain Python: the builder draws the first picture with them, too."""

@@ -1,15 +1,19 @@
 """The members on a circle, and the messages between them, as SVG."""
 
+from functools import partial
+from itertools import combinations
 from math import cos, pi, sin
 from typing import Final
 
+from visualization.controls import Controls
 from visualization.simulation.network import Flight
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
 from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import COMMAND, CONFIGURATION, Entry, NodeId, Role
-from wraft.core.wire.messages import AppendEntries, Message
+from wraft.core.wire.messages import AppendEntries
+from wraft.web import html as h
 
 SIZE: Final = 400
 TOP: Final = -180
@@ -20,23 +24,16 @@ DISC: Final = 36
 TERMS: Final = 8
 """After this many terms the colours repeat."""
 
-_ROLES: Final = {
-    Role.FOLLOWER: "follower",
-    Role.PRE_CANDIDATE: "pre-candidate",
-    Role.CANDIDATE: "candidate",
-    Role.LEADER: "leader",
-}
-
-_ROUND: Final = '<circle r="9.5"/>'
-SYMBOLS: Final = {
-    "ask": f'{_ROUND}<text y="4.5">?</text>',
-    "vote": f'{_ROUND}<text y="4.5">?</text>',
-    "yes": f'{_ROUND}<path d="M-4 .5l3 3 5.5-6.5"/>',
-    "no": f'{_ROUND}<path d="M-3.5-3.5l7 7m0-7l-7 7"/>',
-    "entries": '<rect x="-9" y="-9" width="18" height="18" rx="4"/>',
-    "heartbeat": '<circle r="5"/>',
-    "stored": '<circle r="5"/>',
-    "other": '<circle r="5"/>',
+_ROUND: Final = h.circle(r=9.5)
+SYMBOLS: Final[dict[str, h.Child]] = {
+    "ask": (_ROUND, h.text("?", y=4.5)),
+    "vote": (_ROUND, h.text("?", y=4.5)),
+    "yes": (_ROUND, h.path(d="M-4 .5l3 3 5.5-6.5")),
+    "no": (_ROUND, h.path(d="M-3.5-3.5l7 7m0-7l-7 7")),
+    "entries": h.rect(x=-9, y=-9, width=18, height=18, rx=4),
+    "heartbeat": h.circle(r=5),
+    "stored": h.circle(r=5),
+    "other": h.circle(r=5),
 }
 """The shape of each kind of message."""
 
@@ -68,14 +65,6 @@ def letter(entry: Entry) -> str:
     return "M" if entry.kind == CONFIGURATION else "·"
 
 
-def message(of: Message) -> str:
-    """Draw a message around 0, 0."""
-    text = ""
-    if isinstance(of, AppendEntries) and of.entries:
-        text = f'<text y="4.5">{letter(of.entries[-1])}</text>'
-    return f'<circle class="touch" r="20"/>{SYMBOLS[kind(of)]}{text}'
-
-
 def describe_role(world: World, member: NodeId) -> str:
     """Return a member's role in a word or two."""
     raft = world.raft(member)
@@ -83,7 +72,7 @@ def describe_role(world: World, member: NodeId) -> str:
         return "stopped"
     if not belongs(world, member):
         return "waits"
-    return "no vote" if member in raft.configuration.learners else _ROLES[raft.role]
+    return "no vote" if member in raft.configuration.learners else raft.role.replace("_", "-")
 
 
 def belongs(world: World, member: NodeId) -> bool:
@@ -107,17 +96,6 @@ def member_class(world: World, member: NodeId) -> str:
     return " ".join(parts)
 
 
-def member_body(world: World, member: NodeId) -> str:
-    """Draw a member around 0, 0, without its timer. The texts are also its accessible name."""
-    raft = world.raft(member)
-    term = "" if raft is None else f"term {raft.term}"
-    return (
-        f'<circle class="disc" r="{DISC - 6}"/><text class="name" y="3">{name(member)}</text> '
-        f'<text class="term" y="17">{term}</text> '
-        f'<text class="role" y="{DISC + 17}">{describe_role(world, member)}</text>'
-    )
-
-
 def timer(raft: Raft | None, now: float) -> float:
     """Return how much of a member's election timeout is left, from 0 to 1."""
     if raft is None or raft.role is Role.LEADER or not campaigns(raft):
@@ -126,28 +104,69 @@ def timer(raft: Raft | None, now: float) -> float:
     return min(max(left, 0.0), 1.0)
 
 
-def circle(world: World) -> str:
-    """Draw all members at the start, with the elements that `page.stage` updates."""
-    lines = []
-    for position, one in enumerate(MEMBERS):
-        for other in MEMBERS[position + 1 :]:
-            (x1, y1), (x2, y2) = place(one), place(other)
-            ends = f'x1="{x1:.1f}" y1="{y1:.1f}" x2="{x2:.1f}" y2="{y2:.1f}"'
-            lines.append(f'<line id="link-{one}{other}" {ends}/>')
-    groups = []
-    for member in MEMBERS:
-        x, y = place(member)
-        left = timer(world.raft(member), world.now)
-        groups.append(
-            f'<g id="member-{member}" class="{member_class(world, member)}" role="button" '
-            f'tabindex="0" transform="translate({x:.1f} {y:.1f})">'
-            f'<circle class="track" r="{DISC}"/>'
-            f'<circle class="timer" r="{DISC}" pathLength="1" transform="rotate(-90)" '
-            f'stroke-dashoffset="{1 - left:.3f}"/>'
-            f'<g class="body">{member_body(world, member)}</g></g>'
-        )
-    return (
-        f'<svg id="circle" viewBox="{-SIZE // 2} {TOP} {SIZE} {HEIGHT}" role="group" '
-        f'aria-label="Five members and their messages"><g id="links">{"".join(lines)}</g>'
-        f'<g id="flights"></g>{"".join(groups)}</svg>'
+def circle(controls: Controls) -> h.Element:
+    """Draw the members, their connections and the messages. This runs for every frame."""
+    network = controls.world.network
+    links = (_link(*pair, connected=network.connects(*pair)) for pair in combinations(MEMBERS, 2))
+    return h.svg(
+        h.g(links, id="links"),
+        h.g((_message(controls, flight) for flight in network.flights), id="flights"),
+        (_member(controls, member) for member in MEMBERS),
+        id="circle",
+        viewBox=f"{-SIZE // 2} {TOP} {SIZE} {HEIGHT}",
+        role="group",
+        aria_label="Five members and their messages",
+    )
+
+
+@h.memo
+def _link(one: NodeId, other: NodeId, *, connected: bool) -> h.Element:
+    (x1, y1), (x2, y2) = place(one), place(other)
+    return h.line(x1=x1, y1=y1, x2=x2, y2=y2, class_=not connected and "cut", key=(one, other))
+
+
+def _message(controls: Controls, flight: Flight) -> h.Element:
+    message, now, left = flight.message, controls.world.now, 1.0
+    if flight.lost_at is not None:
+        left = max(0, flight.lost_at - now) / (flight.lost_at - flight.sent + 1e-9)
+    entries = message.entries if isinstance(message, AppendEntries) else ()
+    return h.g(
+        h.circle(class_="touch", r=20),
+        SYMBOLS[kind(message)],
+        h.text(letter(entries[-1]), y=4.5) if entries else None,
+        class_=["symbol", kind(message), colour(getattr(message, "term", 0))],
+        transform=f"translate{on_its_way(flight, now)}",
+        opacity=left**0.5,
+        on_click=partial(controls.inspect, flight),
+        key=flight.number,
+    )
+
+
+def _member(controls: Controls, member: NodeId) -> h.Element:
+    world, select = controls.world, partial(setattr, controls, "selected", member)
+    raft = world.raft(member)
+    gap = 1 - timer(raft, world.now)
+    return h.g(
+        h.circle(class_="track", r=DISC),
+        h.circle(class_="timer", r=DISC, pathLength=1, stroke_dashoffset=gap),
+        _body(member, "" if raft is None else f"term {raft.term}", describe_role(world, member)),
+        class_=member_class(world, member),
+        transform=f"translate{place(member)}",
+        role="button",
+        tabindex=0,
+        aria_pressed=member == controls.selected,
+        on_click=select,
+        on_key={"Enter": select, " ": select},
+    )
+
+
+@h.memo
+def _body(member: NodeId, term: str, role: str) -> h.Element:
+    """The texts are also the member's accessible name."""
+    return h.g(
+        h.circle(class_="disc", r=DISC - 6),
+        h.text(name(member), class_="name", y=3),
+        h.text(term, class_="term", y=17),
+        h.text(role, class_="role", y=DISC + 17),
+        key="body",
     )

@@ -1,29 +1,28 @@
-"""The logs of all members side by side, as HTML."""
+"""The logs of all members side by side."""
 
-from html import escape
 from typing import Final
 
 from visualization.drawing.circle import colour, letter
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import content, name
 from wraft.core.types import Entry
+from wraft.web import html as h
 
 SHOWN: Final = 11
 """How many entries fit on a phone."""
 
 
-def logs(world: World) -> str:
+def logs(world: World) -> h.Element:
     """Draw the newest entries of all logs, one row for each member."""
     all_logs = {member: world.log(member) for member in MEMBERS}
     last = max(len(log) for log in all_logs.values())
     first = max(last - SHOWN, 0) + 1
     columns = range(first, first + SHOWN)
-    head = "".join(f"<span>{index}</span>" for index in columns)
-    rows = [f'<div class="row head" aria-hidden="true"><b></b>{head}</div>']
+    rows = [h.div(h.b(), map(h.span, columns), class_="row head", aria_hidden=True)]
     for member, log in all_logs.items():
         commit_index = world.commit_index(member)
         entries = [one for one in log if one.index >= first]
-        cells = "".join(_cell(one, committed=one.index <= commit_index) for one in entries)
+        cells = [_cell(one, committed=one.index <= commit_index) for one in entries]
         spoken = ", ".join(
             f"{content(one)} of term {one.term}"
             f"{'' if one.index <= commit_index else ' (not committed)'}"
@@ -31,15 +30,13 @@ def logs(world: World) -> str:
         )
         state = " stopped" if world.raft(member) is None else ""
         label = f"Log of {name(member)}{state}: {spoken or 'empty'}"
-        rows.append(
-            f'<div class="row{state}" role="img" aria-label="{escape(label)}">'
-            f"<b>{name(member)}</b>{cells}</div>"
-        )
-    return "".join(rows)
+        title = h.b(name(member))
+        rows.append(h.div(title, cells, class_=f"row{state}", role="img", aria_label=label))
+    return h.div(rows, id="logs")
 
 
-def _cell(one: Entry, *, committed: bool) -> str:
+def _cell(one: Entry, *, committed: bool) -> h.Element:
     state = "committed" if committed else "open"
     title = f"entry {one.index}, term {one.term}: {content(one)}"
     title += "" if committed else ", not committed here"
-    return f'<i class="{colour(one.term)} {state}" title="{escape(title)}">{letter(one)}</i>'
+    return h.i(letter(one), class_=[colour(one.term), state], title=title)

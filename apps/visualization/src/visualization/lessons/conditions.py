@@ -2,7 +2,7 @@
 
 from visualization.lessons.lesson import Condition
 from visualization.simulation.world import World
-from wraft.core.types import NodeId, Role
+from wraft.core import NodeId, Role
 
 
 def start(_: World) -> bool:

@@ -16,7 +16,7 @@ from visualization.lessons.conditions import (
 )
 from visualization.lessons.lesson import Lesson, Moment
 from visualization.simulation.actions import Action
-from wraft.core.types import Role
+from wraft.core import Role
 
 _ELECTION: Final = "wraft.core.consensus.election"
 

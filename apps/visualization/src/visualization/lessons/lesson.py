@@ -9,7 +9,7 @@ from msgspec import Struct
 from visualization.simulation.actions import Action
 from visualization.simulation.history import History
 from visualization.simulation.world import Event, Scenario, World
-from wraft.core.types import NodeId, Role
+from wraft.core import NodeId, Role
 
 Condition: TypeAlias = Callable[[World], bool]
 

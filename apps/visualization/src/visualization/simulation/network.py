@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core.types import NodeId
+from wraft.core import NodeId
 from wraft.core.wire.messages import Message
 
 LATENCY: Final = 0.014

@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from visualization.simulation.actions import Action
 from visualization.simulation.network import Flight, Network
-from wraft.core.config import Config
+from wraft.core import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Input, OperationRequested, Proposed, Received
 from wraft.core.consensus.raft import Raft

@@ -6,8 +6,13 @@
 
   const read = async (place, type, content) => {
     const { body } = await fetch(`data:application/gzip;base64,${content}`);
-    const data = await new Response(body.pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
-    files.set(new URL(place, document.baseURI).href, new Blob([data], { type }));
+    const response = new Response(body.pipeThrough(new DecompressionStream("gzip")));
+    const url = new URL(place, document.baseURI);
+    // A module in a blob cannot resolve relative imports.
+    const data = place.startsWith("static/")
+      ? (await response.text()).replaceAll('from "./', `from "${new URL(".", url)}`)
+      : await response.arrayBuffer();
+    files.set(url.href, new Blob([data], { type }));
   };
   globalThis.addFile = (...file) => waiting.push(read(...file));
 

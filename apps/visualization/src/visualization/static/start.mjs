@@ -1,10 +1,13 @@
 // Starts Python and hands the page over to visualization.page.
+import { mount } from "./view.mjs";
+
 const { script, ...config } = JSON.parse(document.querySelector("#python").textContent);
 
 try {
   const { resolve, startPython } = await import(new URL(script, document.baseURI).href);
   const python = await startPython(resolve(config, document.baseURI));
-  python.pyimport("visualization.page.start").start();
+  python.registerJsModule("wraft_view", { mount });
+  python.pyimport("visualization.page").Page(document.querySelector("#page"));
 } catch (error) {
   console.error(error);
   const button = document.querySelector("#resume");

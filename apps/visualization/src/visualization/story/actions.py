@@ -6,7 +6,7 @@ from typing import Final
 from visualization.simulation.actions import Action
 from visualization.simulation.world import MEMBERS, Event, MemberStep
 from visualization.story.words import Happening, name, names
-from wraft.core.types import Role
+from wraft.core import Role
 
 _TEXTS: Final = {
     "stop": "{0} stops. Its storage keeps its term, its vote and its log.",

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, name
-from wraft.core.types import NodeId, Role
+from wraft.core import NodeId, Role
 from wraft.core.wire.messages import RequestVote, VoteReply
 
 _ELECTION = "wraft.core.consensus.election"

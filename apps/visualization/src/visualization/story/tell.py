@@ -7,8 +7,8 @@ from visualization.simulation.network import Flight
 from visualization.simulation.world import Event, MemberStep, World
 from visualization.story import actions, elections, entries
 from visualization.story.words import Happening, configuration, describe, name, names
+from wraft.core import NodeId, Role
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import NodeId, Role
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,

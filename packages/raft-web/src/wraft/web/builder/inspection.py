@@ -59,13 +59,13 @@ def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
 def _draw(app: App) -> str:
     from wraft.web.testing import Visit  # noqa: PLC0415  (it needs an extra)
 
-    return _to_html(Visit(pkgutil.resolve_name(app.entry)).open("…").draw())
+    return to_html(Visit(pkgutil.resolve_name(app.entry)).open("…").draw())
 
 
-def _to_html(node: Node) -> str:
+def to_html(node: Node) -> str:
     """Return what `static/view.mjs` would show, without handlers."""
     if not isinstance(node, Element):
-        return "".join(map(_to_html, node)) if isinstance(node, list) else escape(node or "")
+        return "".join(map(to_html, node)) if isinstance(node, list) else escape(node or "")
     attributes = dict(node.attributes)
     if attributes.pop("autofocus", False):
         attributes["data-autofocus"] = ""
@@ -79,7 +79,7 @@ def _to_html(node: Node) -> str:
         for name, value in attributes.items()
     )
     start = node.tag + "".join(f' {name}="{escape(text)}"' for name, text in texts)
-    return f"<{start}>" if node.tag in _VOID else f"<{start}>{_to_html(node.children)}</{node.tag}>"
+    return f"<{start}>" if node.tag in _VOID else f"<{start}>{to_html(node.children)}</{node.tag}>"
 
 
 def _main(step: str, folder: str) -> None:
