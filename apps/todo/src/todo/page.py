@@ -166,7 +166,7 @@ def row(
             toggle,
             h.label(todo.title, dir="auto", on_dblclick=edit if room.can_write else None),
             destroy if room.can_write and not failed else None,
-            note and h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
+            note is None or h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
             class_="view",
             on_key={"F2": edit, "Alt+ArrowUp": up, "Alt+ArrowDown": down},
         ),

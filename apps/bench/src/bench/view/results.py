@@ -43,7 +43,8 @@ def downloads(result: Result | None, room: FullRoom[Any]) -> h.Element:
 
 
 def _download(label: str, name: str, content: Callable[[], str] | None) -> h.Element:
-    save, test_id = content and (lambda: _save(name, content())), name.replace(".", "-")
+    save = (lambda: _save(name, content())) if content else None
+    test_id = name.replace(".", "-")
     return button(label, class_="plain", disabled=not save, on_click=save, data_testid=test_id)
 
 
