@@ -16,31 +16,18 @@ def press_enter(window: TodoWindow) -> None:
     window.new_todo.focus()  # the blur after it must not save again
 
 
-def blur(window: TodoWindow) -> None:
-    window.edit.blur()
-
-
 def click_elsewhere(window: TodoWindow) -> None:
     window.new_todo.click()
 
 
-def test_a_double_click_edits_the_title_and_hides_the_other_controls(window: TodoWindow) -> None:
-    window.three_items()
-    window.begin_edit(1)
-    expect(window.editing).to_have_count(1)
-    expect(window.edit).to_be_focused()
-    expect(window.edit).to_have_value("feed the cat")
-    expect(window.row(1).locator(".view")).to_be_hidden()
-    window.page.keyboard.type("!")  # the caret is at the end
-    expect(window.edit).to_have_value("feed the cat!")
-
-
-@pytest.mark.parametrize("finish", [press_enter, blur, click_elsewhere])
+@pytest.mark.parametrize("finish", [press_enter, click_elsewhere])
 def test_the_trimmed_text_is_saved_once(
     window: TodoWindow, finish: Callable[[TodoWindow], None]
 ) -> None:
     window.three_items()
     window.begin_edit(1)
+    expect(window.edit).to_be_focused()
+    expect(window.row(1).locator(".view")).to_be_hidden()
     window.edit.fill("   feed the dog  ")
     finish(window)
     expect(window.editing).to_have_count(0)

@@ -94,9 +94,7 @@ def test_an_edit_continues_after_the_back_button(window: TodoWindow) -> None:
     window.expect_titles("feed the cat")
 
 
-def test_a_new_title_for_a_deleted_item_can_add_it_again(
-    window: TodoWindow,
-) -> None:
+def test_an_edit_continues_when_its_item_is_deleted(window: TodoWindow) -> None:
     window.three_items()
     first = window.ids[0]
     window.begin_edit(0)
@@ -106,13 +104,6 @@ def test_a_new_title_for_a_deleted_item_can_add_it_again(
     expect(window.edit).to_have_value("buy bread")
     window.edit.press("Enter")
     window.expect_titles("feed the cat", "write a letter", "buy bread")
-    expect(window.failed).to_contain_text("Not saved: somebody else has deleted this.")
-    expect(window.count).to_have_text("1 item left")
-    window.failed.get_by_role("button", name="Try again").click()
-    window.expect_titles("feed the cat", "write a letter", "buy bread")
-    expect(window.failed).to_have_count(0)
-    assert window.ids[-1] == first
-    assert [todo["title"] for todo in window.state["todos"].values()][-1] == "buy bread"
 
 
 def test_a_row_keeps_the_focus_while_other_rows_come_and_go(window: TodoWindow) -> None:

@@ -7,7 +7,9 @@ from tests.browser.todo.window import TodoWindow
 OTHER = "f" * 16
 
 
-def test_a_new_item_is_pending_until_it_is_committed(window: TodoWindow) -> None:
+def test_a_new_item_is_pending_until_it_is_committed_and_keeps_the_focus(
+    window: TodoWindow,
+) -> None:
     window.control("hold")
     window.add("buy milk")
     window.expect_titles("buy milk")
@@ -15,10 +17,13 @@ def test_a_new_item_is_pending_until_it_is_committed(window: TodoWindow) -> None
     expect(window.row(0).locator(".note")).to_have_text("waiting…")
     expect(window.toggle(0)).to_have_accessible_description("waiting…")
     assert window.state["todos"] == {}
+    window.toggle(0).focus()
+    window.remote({"type": "add", "id": OTHER, "title": "theirs"})
+    window.expect_titles("theirs", "buy milk")
     window.control("release")
     window.expect_settled()
-    expect(window.row(0).locator(".note")).to_be_hidden()
-    window.expect_titles("buy milk")
+    expect(window.row(1).locator(".note")).to_be_hidden()
+    expect(window.toggle(1)).to_be_focused()
 
 
 def test_a_failed_completion_resets_the_checkbox(window: TodoWindow) -> None:
@@ -31,17 +36,6 @@ def test_a_failed_completion_resets_the_checkbox(window: TodoWindow) -> None:
     window.expect_settled()
     window.expect_completed(False)
     expect(window.count).to_have_text("1 item left")
-
-
-def test_a_committed_item_keeps_the_element_and_the_focus(window: TodoWindow) -> None:
-    window.control("hold")
-    window.add("mine")
-    window.toggle(0).focus()
-    window.remote({"type": "add", "id": OTHER, "title": "theirs"})
-    window.expect_titles("theirs", "mine")
-    window.control("release")
-    window.expect_settled()
-    expect(window.toggle(1)).to_be_focused()
 
 
 def test_a_moved_row_keeps_the_focus(window: TodoWindow) -> None:

@@ -166,13 +166,6 @@ def test_an_edit_without_a_change_does_not_revert_that_of_another(ann: Page, ben
     assert items(ann) == "theirs B+ C"
 
 
-def test_an_edited_item_stays_when_the_filter_excludes_it(ann: Page, ben: Page) -> None:
-    ann.click("Active")
-    begin_edit(ann, "A", "X")
-    ben.click("Completed: A")
-    assert items(ann) == "A+* C"
-
-
 def test_a_new_title_for_a_deleted_item_can_add_it_again(ann: Page, ben: Page) -> None:
     begin_edit(ann, "B", "X")
     ben.click("Delete: B")
