@@ -132,19 +132,18 @@ def rows(notes: dict[str, Note], room: Room[TodoState]) -> list[h.Element]:
         editors[person.activity] = (*editors.get(person.activity, ()), person)
     fields = {window.edit.id: edit_field(window.edit, room)} if window.edit else {}
     return [
-        row(room, id, todo, notes.get(id), editors.get(id), field=fields.get(id))
+        row(room, id, todo, notes.get(id), editors.get(id), fields.get(id))
         for id, todo in window.shown.items()
     ]
 
 
 @h.memo
-def row(
+def row(  # noqa: PLR0917  (keywords would slow down a long list)
     room: Room[TodoState],
     id: str,
     todo: Todo,
     note: Note | None,
     editors: tuple[Person, ...] | None,
-    *,
     field: h.Element | None,
 ) -> h.Element:
     """One item. It has a note while it is unsaved, and a field while the user edits it."""

@@ -67,6 +67,7 @@ Node: TypeAlias = "Element | str | list[Node] | None"
 """A `Child` in stored form. None and lists are kept, so that siblings keep their positions."""
 
 _FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "modal", "spellcheck")
+_KEYWORDS: Final = object()  # separates them from positional arguments in the keys of `memo`
 _FIELDS: Final = ("input", "option", "select", "textarea")
 _READ_AS_HTML: Final = frozenset({"innerhtml", "outerhtml", "dangerouslysetinnerhtml", "srcdoc"})
 
@@ -181,7 +182,7 @@ def memo(render: Callable[_P, Element]) -> Callable[_P, Element]:
 
     @wraps(render)
     def reuse(*arguments: _P.args, **keywords: _P.kwargs) -> Element:
-        key = (arguments, *keywords.items())
+        key = (*arguments, _KEYWORDS, *keywords.items()) if keywords else arguments
         if (element := elements.get(key)) is None:
             element = elements[key] = render(*arguments, **keywords)
         return element
