@@ -127,9 +127,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a page saves a wrong file without a warning",
         "test_it_asks_before_it_saves_a_file_that_may_be_wrong",
-        "web/shell/member_display.py",
-        '"save-file", self._ask_to_save_file',
-        '"save-file", self._save_file',
+        "web/shell/session.py",
+        "may_be_wrong=is_corrupt or is_behind",
+        "may_be_wrong=False",
     ),
     # The context of a command
     Mutant(

@@ -15,24 +15,24 @@ pytestmark = pytest.mark.timeout(900)
 REGRESSIONS = Path(__file__).with_name("regressions.txt")
 
 BUGS = {
-    "nothing saved is lost": ("web/administration/panel.py", "if self._keep_copy():", "if True:"),
+    "nothing saved is lost": ("web/shell/dialogs/menu.py", "if self._keep_copy():", "if True:"),
     "nothing typed vanishes": (
         "web/storage/cluster_store.py",
         "return found.items()",
         "return ()",
     ),
     "the page tells the truth": (
-        "web/notices/saving.py",
+        "web/shell/saving.py",
         '"To share it, keep it open."',
         "_MAY_CLOSE",
     ),
-    "no dead end": ("web/shell/old_versions.py", "self._retire(version.text)", "pass"),
-    "no silent fork": ("web/administration/panel.py", "bool(status.other_clusters)", "False"),
+    "no dead end": ("web/shell/copies.py", "self._retire(version.text)", "pass"),
+    "no silent fork": ("web/shell/screen.py", "if status.other_clusters:", "if False:"),
     "private": ("web/shell/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
-        "web/shell/member_display.py",
-        "self.room.salvage()",
-        "type(own := self.node.contents)(self.page.make_state(), own.timeline)",
+        "web/shell/session.py",
+        "self.room.salvage",
+        "lambda: type(own := self.node.contents)(self.page.make_state(), own.timeline)",
     ),
 }
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""

@@ -73,7 +73,7 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
     ola.by_id("cancel-person").click()
 
     # Under a new link, a known device is not asked.
-    for name in "invite", "new-link", "make-link":
+    for name in "invite", "invite-options", "new-link", "make-link":
         ola.by_id(name).click()
     expect(ola.by_id("message").filter(has_text="This is the new link.")).to_be_visible()
     world.link = ola.fragment
@@ -102,6 +102,8 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     world.open(ann).add("Milk")
     world.share(ann)
     ann.by_id("invite").click()
+    expect(ann.by_id("copy-link")).to_be_in_viewport(ratio=1)
+    ann.by_id("invite-options").click()
     expect(ann.by_id("new-link")).to_be_in_viewport(ratio=1)
     ann.by_id("for-owners").click()
     link = ann.by_id("owner-link").input_value()
@@ -118,6 +120,7 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     pasted.by_id("join").click()
     for owner in laptop, pasted:
         owner.by_id("invite").click()
+        owner.by_id("invite-options").click()
         for name in "change-kind", "new-link":
             expect(owner.by_id(name)).to_be_visible()
         assert "owner" not in owner.page.url + owner.by_id("invite-link").input_value()

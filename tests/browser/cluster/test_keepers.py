@@ -188,11 +188,13 @@ def test_the_front_page_offers_both_kinds_and_one_tap_changes_it(make_world: Mak
     ann.add("One")
     world.share(ann)
     ann.by_id("invite").click()
+    ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
     ann.picture("changing")
     expect(ann.by_id("kind")).to_have_text("Only on our devices")
     expect(ann.by_id("together")).to_contain_text("Keep this page open")
     ann.picture("devices")
+    ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
     expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the edit link for 365 days")
     world.link = ann.fragment

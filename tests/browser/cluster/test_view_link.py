@@ -33,7 +33,9 @@ def link_to_view(window: Window) -> str:
 
 
 @pytest.mark.both
-def test_a_neighbour_sees_the_list_live_and_stores_nothing(make_world: MakeWorld) -> None:
+def test_a_neighbour_sees_the_list_live_and_its_last_state_without_the_server(
+    make_world: MakeWorld,
+) -> None:
     world = make_world()
     ann, neighbour, *_ = world.phones
     world.open(ann).add("Bread")
@@ -63,14 +65,19 @@ def test_a_neighbour_sees_the_list_live_and_stores_nothing(make_world: MakeWorld
     world.keepers[0].process.kill()
     expect(bar).to_contain_text("It may be out of date.")
     neighbour.picture("not-live")
+    neighbour.page.get_by_role("link", name="All").click()
+    neighbour.page.wait_for_function("() => localStorage.length")
+    neighbour.reload()  # A member's page would store its last view now.
+    expect(neighbour.items.first).to_have_text("Bread")
+    expect(bar).to_contain_text("It may be out of date.")
     world.keepers[0].start()
     expect(bar).to_contain_text("Changes appear")
-
-    neighbour.reload()  # A page stores its last view when it is left.
-    neighbour.expect_titles("Milk")
+    neighbour.expect_titles("Bread", "Milk")
     stored = neighbour.page.evaluate(
         "async () => [{ ...localStorage }, { ...sessionStorage }, await indexedDB.databases()]"
     )
+    (copy,) = (key for key in stored[0] if key.startswith("raft-web-daily/"))
+    del stored[0][copy]
     assert [word for word in ("Bread", "Milk", "todo") if word in str(stored)] == []
 
 
@@ -109,6 +116,7 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
     for name in "invite-link", "code":
         expect(ann.by_id(name)).to_be_hidden()
     ann.picture("needs-keeper")
+    ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
     expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
     expect(ann.by_id("invite-link")).to_be_visible()
@@ -117,7 +125,7 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
     neighbour.open(link_to_view(ann))
     neighbour.expect_titles("Bread")
 
-    for name in "invite", "change-kind":
+    for name in "invite", "invite-options", "change-kind":
         ann.by_id(name).click()
     expect(neighbour.by_id("view-bar")).to_contain_text("has a new link")
 
@@ -134,6 +142,7 @@ def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
     tab.open(old)
     tab.expect_titles("Bread")
     ann.by_id("invite").click()
+    ann.by_id("invite-options").click()
     ann.by_id("new-link").click()
     ann.by_id("make-link").click()
     expect(ann.by_id("message")).to_contain_text("This is the new link.")

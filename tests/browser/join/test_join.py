@@ -226,7 +226,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, "room.observe(draw)\nawait room.do.clap()")
     person, before = python(ben, "room.me.id"), python(ben, "room.status.node_id")
 
-    python(ann, f"await room._tab.display.node.admin.change_members(remove=['{before}'])")
+    python(ann, f"await room._tab.session.node.admin.change_members(remove=['{before}'])")
     expect(ben.locator("#status")).to_contain_text("This device was removed.")
     python(ann, "await room.keep()\nawait room.do.clap()\nawait room.close()")
 
@@ -241,7 +241,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
 
     # It moves to a new link in the same way, also if the page names the old one again.
     python(ben, "room.presence.identity._note(is_owner=True)")
-    for name in "invite", "new-link", "make-link":
+    for name in "invite", "invite-options", "new-link", "make-link":
         ben.get_by_test_id(name).click()
     expect(ben.get_by_test_id("message")).to_contain_text("This is the new link.")
     assert (new_key := python(ben, "room.key")) != key

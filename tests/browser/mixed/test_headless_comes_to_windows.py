@@ -48,6 +48,7 @@ def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
     window.start_cluster()
     window.add("kept")
     window.by_id("invite").click()
+    window.by_id("invite-options").click()
     window.by_id("always-there").click()
     command = window.by_id("keep-command").inner_text()
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"

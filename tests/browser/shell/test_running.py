@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 import pytest
 from playwright.sync_api import Page, expect
@@ -31,14 +32,30 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     running.get_by_test_id("developers").click()
     expect(running.get_by_test_id("term")).to_be_visible()
     before = int(fact(running, "commit-index"))
+    toggle.click()
     running.get_by_test_id("add-1").click()
     expect(running.get_by_test_id("total")).to_have_text("2")
+    toggle.click()
     # The index can grow by more than one, because the leader also appends entries of its own.
     expect(running.get_by_test_id("commit-index")).not_to_have_text(str(before))
     assert int(fact(running, "commit-index")) > before
     expect(running.get_by_test_id("leader")).to_have_text(fact(running, "node-id"))
     size = re.compile(r"^[\d.]+ K?B of [\d.]+ [MGT]B$")
     expect(running.get_by_test_id("storage-used")).to_have_text(size)
+
+
+def test_escape_an_outside_tap_and_back_close_the_menu_and_dialogs(running: Page) -> None:
+    running.get_by_test_id("keyed").click()
+    escape, tap = partial(running.keyboard.press, "Escape"), partial(running.mouse.click, 2, 2)
+    for opener, content in ("panel-toggle", "save-file"), ("invite", "copy-link"):
+        for close in escape, running.go_back, tap:
+            running.get_by_test_id(opener).click()
+            expect(running.get_by_test_id(content)).to_be_visible()
+            close()
+            expect(running.get_by_test_id(content)).to_be_hidden()
+            expect(running.get_by_test_id("route")).to_have_text("/keyed")
+    running.go_back()
+    expect(running.get_by_test_id("route")).to_have_text("/")
 
 
 def test_a_reload_keeps_the_member_its_state_and_the_route(running: Page) -> None:

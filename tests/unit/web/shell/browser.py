@@ -21,8 +21,8 @@ from wraft.transport.common.cluster_key import Durability, Kind, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 from wraft.web.identity import make_owner
 from wraft.web.page.settings import Settings
-from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.member_runner import MemberRunner
+from wraft.web.shell.session import Session
 from wraft.web.storage.cluster_store import ClusterStore
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
@@ -143,17 +143,17 @@ class Browser:
         def holds() -> bool:
             if condition():
                 return True
-            if self.runner.display is not None:
-                self.runner.display.poll()
+            if self.runner.session is not None:
+                self.runner.session.poll()
             self.page.flush()
             return condition()
 
         await eventually(holds)
 
     @property
-    def display(self) -> MemberDisplay:
-        assert self.runner.display is not None
-        return self.runner.display
+    def session(self) -> Session:
+        assert self.runner.session is not None
+        return self.runner.session
 
     async def click(self, *names: str) -> None:
         """Click each of these elements as soon as it is shown."""
@@ -200,7 +200,7 @@ class Devices:
         await self.reload(browser, bootstrap=bootstrap)
         await browser.until(lambda: browser.page.screen == "running")
         if bootstrap:  # Otherwise the creator's entry would be written in the middle of a test.
-            await browser.until(lambda: bool(browser.display.node.admin.metadata))
+            await browser.until(lambda: bool(browser.session.node.admin.metadata))
         return browser
 
     async def close(self, browser: Browser) -> None:

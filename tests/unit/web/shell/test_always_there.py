@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from wraft.node.cli import run
 from wraft.web.page.settings import Settings
-from wraft.web.shell.invitation import keep_command
+from wraft.web.shell.dialogs.invite import keep_command
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")

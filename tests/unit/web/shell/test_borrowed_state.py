@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from tests.unit.statuses import make_status
 from wraft.core import Status, errors
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.shell.opening_screen import BorrowedState
+from wraft.web.shell.borrowed_state import BorrowedState
 
 NEWCOMER = make_status(node_id="new", voters=(), leader=None, connected=("a", "b", "c"))
 

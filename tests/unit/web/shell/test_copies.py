@@ -14,7 +14,7 @@ from wraft.core import Context, Stopped
 from wraft.core.journal.forced_recovery import restore_backup
 from wraft.transport.common.cluster_key import new_key
 from wraft.web.page.urls import parse_fragment
-from wraft.web.storage.data_file import decode_file
+from wraft.web.shell.copies import open_copy
 
 SET, FATAL, DELAY = Add(0), Add(666), 3600
 
@@ -37,7 +37,7 @@ async def open_download(devices: Devices, browser: Browser, *buttons: str) -> Br
     with patch.object(browser.page, "download") as download:
         await browser.click(*buttons)
     store = browser.store.with_key(new_key())
-    await store.create(decode_file(download.call_args.args[0], "counter", Alarms()))
+    await open_copy(download.call_args.args[0], store, Alarms())
     await devices.open(browser, store.key)
     return browser
 
@@ -47,7 +47,7 @@ async def file(devices: Devices, browser: Browser) -> Browser:
 
 
 async def set_aside(devices: Devices, browser: Browser) -> Browser:
-    browser.display.panel._rejoin()
+    browser.session.menu.rejoin()
     await devices.restarts(browser)
     return await open_download(devices, browser, "save-old-version")
 
@@ -56,7 +56,7 @@ async def borrowed(devices: Devices, browser: Browser) -> Browser:
     await (await devices.add()).app.member.propose(Add(-2))
     await devices.close(browser)  # the only voter
     newcomer = await devices.add()
-    assert newcomer.display.room.borrowed
+    assert newcomer.session.room.borrowed
     return await file(devices, newcomer)
 
 
@@ -75,7 +75,7 @@ async def new_link(devices: Devices, browser: Browser) -> Browser:
 
 
 async def backup(devices: Devices, browser: Browser) -> Browser:
-    node, store = browser.display.node, browser.store.with_key(new_key())
+    node, store = browser.session.node, browser.store.with_key(new_key())
     await restore_backup(await node.admin.backup(), lambda: store.open(node.node_id), node.node_id)
     await devices.open(browser, store.key)
     return browser
@@ -92,7 +92,7 @@ async def ann(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> Browser:
 
 
 async def total_later(browser: Browser) -> object:
-    clock = browser.display.node._started()._log_clock
+    clock = browser.session.node._started()._log_clock
     with patch.object(clock, "_wall_clock", lambda: time.time() + 2 * DELAY):
         return await browser.app.member.propose(Add(1)) - 1
 
@@ -111,9 +111,9 @@ async def test_a_copy_keeps_its_timers_and_never_reuses_their_ids(
 async def test_a_copy_keeps_the_names_and_the_owners(
     devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
 ) -> None:
-    await ann.display.node.admin.set_metadata({"person:b": b'["Ben",1,true]', "person:c": b"?"})
-    creator = ann.display.room.me.id
-    room = (await route(devices, ann)).display.room
+    await ann.session.node.admin.set_metadata({"person:b": b'["Ben",1,true]', "person:c": b"?"})
+    creator = ann.session.room.me.id
+    room = (await route(devices, ann)).session.room
     assert room.name_of("person:b") == "Ben"
     assert room.presence.identity.directory.owners == {creator, "person:b"}
 
@@ -123,13 +123,13 @@ async def test_a_copy_has_each_change_once_even_if_it_is_not_known_to_be_committ
     devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
 ) -> None:
     ann.databases.held = True
-    ann.display.node.submit(Add(1), lambda _: None)  # only in the log
+    ann.session.node.submit(Add(1), lambda _: None)  # only in the log
     for amount in 20, 300:  # The first is also in the log, and the second waits for it.
         ann.app.member.propose(Add(amount))
         await asyncio.sleep(0.01)
-    ann.display.node.submit(FATAL, lambda _: None)
+    ann.session.node.submit(FATAL, lambda _: None)
     await asyncio.sleep(0.01)
-    ann.display.node.halt(Stopped("it has crashed"))
+    ann.session.node.halt(Stopped("it has crashed"))
     ann.databases.release()
     assert ann.app.member.state.total == 0
     assert (await route(devices, ann)).app.member.state.total == 321
@@ -140,9 +140,9 @@ async def test_a_file_has_the_timers_of_pending_changes(devices: Devices, ann: B
     await devices.close(ann)  # the only voter
     for command in SET, Add(99), SET, Add(-1):  # The second one is refused.
         ben.app.member.propose(command)
-    room = ben.display.room
+    room = ben.session.room
     assert list(room.optimistic_contents.timeline.timers) == [3, 4]
-    assert list(ben.display.node.contents.timeline.timers) == [1]
+    assert list(ben.session.node.contents.timeline.timers) == [1]
     await file(devices, ben)
     assert await ben.app.member.propose(SET) == 5
     assert await total_later(ben) == 30

@@ -11,7 +11,7 @@ from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.waiting import eventually
 from wraft.storage.localstorage import QUOTA, keys_under, usage
 from wraft.web.page.urls import parse_fragment
-from wraft.web.shell import old_versions
+from wraft.web.shell import copies
 from wraft.web.storage.cluster_store import DAILY_VERSIONS, delete_cluster
 
 DAY = 24 * 3600
@@ -28,15 +28,14 @@ def skip(monkeypatch: pytest.MonkeyPatch) -> Skip:
         def time(self) -> float:
             return self.now
 
-    monkeypatch.setattr(old_versions, "time", calendar := Calendar())
+    monkeypatch.setattr(copies, "time", calendar := Calendar())
     return lambda seconds: setattr(calendar, "now", calendar.now + seconds)
 
 
 def totals(browser: Browser) -> list[int]:
     """Return the total in each version, newest first."""
-    browser.display.poll()
-    assert browser.display.old_versions is not None
-    daily = browser.display.old_versions.daily
+    browser.session.poll()
+    daily = browser.session.copies.daily
     return [json.loads(daily.read(item))["state"]["total"] for item in daily.items()]
 
 
@@ -44,7 +43,7 @@ async def count_for_days(browser: Browser, skip: Skip, days: int) -> None:
     for _ in range(days):
         await browser.app.member.propose(Add(1))
         skip(DAY)
-        browser.display.poll()
+        browser.session.poll()
 
 
 async def test_a_version_is_kept_before_the_changes_of_others_arrive_and_can_be_restored(
@@ -76,7 +75,7 @@ async def test_what_is_missing_can_be_added_also_under_a_new_link(
     browser = await devices.add(bootstrap=True)
     await count_for_days(browser, skip, 2)
     await browser.app.member.propose(Add(-2))
-    browser.display.new_link.open_dialog()
+    browser.session.new_link.open_dialog()
     browser.page.redraw()
     await browser.click("make-link")
     await devices.restarts(browser)
@@ -110,7 +109,7 @@ async def test_the_oldest_versions_yield_to_the_limit_and_to_other_data(
     area = browser.area
     await count_for_days(browser, skip, 1)
     size = usage(area, browser.store.item_key(DAILY_VERSIONS))
-    monkeypatch.setattr(old_versions, "MAX_DAILY_UNITS", 3.5 * size)
+    monkeypatch.setattr(copies, "MAX_DAILY_UNITS", 3.5 * size)
     await count_for_days(browser, skip, 4)
     assert totals(browser) == [5, 4, 3]
     area.setItem("journal", "x" * (QUOTA // 2 - area.used + size // 2))

@@ -17,7 +17,7 @@ from wraft.web.identity import Profile, save_profile
 
 def listed(browser: Browser) -> list[str]:
     return sorted(
-        one.name for one in browser.display.room.presence.identity.directory.profiles.values()
+        one.name for one in browser.session.room.presence.identity.directory.profiles.values()
     )
 
 
@@ -51,7 +51,7 @@ async def sender(browser: Browser) -> str:
 async def is_asked(browser: Browser) -> bool:
     await browser.app.member.propose(Add(0))
     assert browser.app.member.me
-    browser.display.poll()
+    browser.session.poll()
     browser.page.flush()
     return browser.page.is_shown("own-name")
 
@@ -84,9 +84,9 @@ async def test_a_second_device_sends_as_the_person_whose_name_it_picks(
     person = ben.app.member.me
     assert phone.app.member.me == person
     assert [await sender(one) for one in (ben, phone)] == [f"{person.id} False"] * 2
-    await ann.until(lambda: len(ann.display.room.presence.people.devices) == 2)
+    await ann.until(lambda: len(ann.session.room.presence.people.devices) == 2)
     assert ann.app.member.people == (person,)
-    await ben.until(lambda: len(ben.display.room.presence.people.devices) == 2)
+    await ben.until(lambda: len(ben.session.room.presence.people.devices) == 2)
     assert ben.app.member.people == (ann.app.member.me,)
 
     received: list[str] = []
@@ -180,14 +180,14 @@ async def test_a_pending_change_keeps_its_sender(
 async def test_nobody_is_asked_without_a_reason(devices: Devices) -> None:
     ann, early = await add(devices, creates=True), await add(devices)
     assert not await is_asked(early), "nobody is known"
-    assert list(ann.display.node.admin.metadata) == [ann.app.member.me.id], "only the creator"
+    assert list(ann.session.node.admin.metadata) == [ann.app.member.me.id], "only the creator"
     assert ann.app.member.name_of(early.app.member.me.id) == early.app.member.me.name
     await choose_name(ann, "Ann")
     assert not await is_asked(early), "it was here first"
 
     guest = await devices.add()
     await guest.app.member.propose(Add(0))
-    guest.display.poll()
+    guest.session.poll()
     guest.page.flush()
     assert not guest.page.is_shown("own-name"), "the app does not care who it is"
     assert await is_asked(guest)
@@ -251,7 +251,7 @@ async def test_damaged_entries_are_ignored_and_their_number_is_limited(
     ann = await add(devices)
     (creator,) = listed(ann)
     entries = {"person:a": b"[", "person:b": '["\u202e",99,false]'.encode()}
-    await ann.display.node.admin.set_metadata(entries)
+    await ann.session.node.admin.set_metadata(entries)
     await ann.click("own-person")
     ann.page.submit(name="Ann", colour="1")
     await ann.page.finish()
@@ -269,9 +269,9 @@ async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_
         devices.use_keeper(keeper.url)
         ann = await add(devices, creates=True)
         await choose_name(ann, "Annabella")
-        ann.display.node.admin.take_snapshot()
-        assert ann.display.keeping is not None
-        await ann.display.keeping.keep()
+        ann.session.node.admin.take_snapshot()
+        assert ann.session.keeping is not None
+        await ann.session.keeping.keep()
         await choose_name(ann, "Annabella Two")
         person = ann.app.member.me.id
         await devices.close(ann)

@@ -13,7 +13,7 @@ from tests.unit.web.shell.test_new_link import has_total, make_link
 from wraft.core import Status
 from wraft.transport.common.cluster_key import Kind, kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import new_link
+from wraft.web.shell import new_link
 from wraft.web.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
@@ -36,7 +36,7 @@ async def is_saved_on_server(browser: Browser) -> None:
 
 async def starts_storing(browser: Browser) -> bool:
     """Whether the page gives its data to the keeper, as soon as it leads and is connected."""
-    keeping, node = browser.display.keeping, browser.display.node
+    keeping, node = browser.session.keeping, browser.session.node
     assert keeping is not None
 
     def could(status: Status) -> bool:

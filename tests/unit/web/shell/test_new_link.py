@@ -15,8 +15,9 @@ from wraft.core import Admin, Stopped, StorageInUse
 from wraft.core.types import CLOSED
 from wraft.transport.common.cluster_key import Durability, Kind, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import lost_majority, new_link
-from wraft.web.administration.new_link import NewLink
+from wraft.web.shell import new_link
+from wraft.web.shell.dialogs import recovery
+from wraft.web.shell.new_link import NewLink
 from wraft.web.storage.cluster_store import last_bookmark
 
 
@@ -64,7 +65,7 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     for one in bob, eve:
         await one.shows("old-link", f"{founder.name} made a new link")
         assert not one.page.is_shown("open-new-link")
-    assert ann.key not in str([eve.area.items, eve.display.node.admin.metadata])
+    assert ann.key not in str([eve.area.items, eve.session.node.admin.metadata])
 
     bob.app.member.propose(Add(2))
     await bob.shows("old-link", "Open it in this browser to add your pending changes.")
@@ -88,7 +89,7 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
 @pytest.mark.slow
 async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices: Devices) -> None:
     eve, ann = await meet(devices, 2)
-    await eve.display.node.admin.set_metadata({CLOSED: ann.display.node.node_id.encode()})
+    await eve.session.node.admin.set_metadata({CLOSED: ann.session.node.node_id.encode()})
     await ann.shows("old-link", "Ask for the new link.")
     assert not ann.page.is_shown("open-new-link")
 
@@ -101,7 +102,7 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
         raise StorageInUse
 
     ann, bob = await meet(devices, 2)
-    devices.network.disconnect(ann.display.node.node_id, bob.display.node.node_id)
+    devices.network.disconnect(ann.session.node.node_id, bob.session.node.node_id)
     bob.app.member.propose(Add(1))
     make_link(ann)
     await devices.restarts(ann)
@@ -119,7 +120,7 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
 @pytest.mark.slow
 async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
-    leader, closings = ann.display.node, set[bytes | None]()
+    leader, closings = ann.session.node, set[bytes | None]()
     leader.observe_status(lambda _: closings.add(leader.admin.metadata.get(CLOSED)))
     make_link(bob)
     make_link(ann)
@@ -140,8 +141,8 @@ async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
     devices: Devices, monkeypatch: pytest.MonkeyPatch, owner: type, step: str
 ) -> None:
     bob, ann, cat = await meet(devices, 3, target_size=3)
-    original, node = getattr(owner, step), ann.display.node
-    crashing = node.admin, ann.display.new_link
+    original, node = getattr(owner, step), ann.session.node
+    crashing = node.admin, ann.session.new_link
 
     async def crash(self: object, *arguments: Any, **options: Any) -> None:
         if self not in crashing:
@@ -163,7 +164,7 @@ async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
     make_link(ann)
     await asyncio.wait([devices.tasks[ann]])
     del devices.tasks[ann]
-    await bob.until(lambda: CLOSED in bob.display.node.admin.metadata)
+    await bob.until(lambda: CLOSED in bob.session.node.admin.metadata)
     await devices.reload(ann)
     await devices.restarts(ann)
     await devices.open(cat, ann.key)
@@ -175,9 +176,9 @@ async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
 @pytest.mark.slow
 async def test_a_link_is_made_although_the_click_comes_during_an_election(devices: Devices) -> None:
     ann, *_ = await meet(devices, 3, target_size=3)
-    ann.display.node.admin.step_down()
+    ann.session.node.admin.step_down()
     make_link(ann)
-    await ann.display.new_link._tasks["make"]
+    await ann.session.new_link._tasks["make"]
     ann.page.flush()
     assert not ann.page.text("new-link-error")
     await devices.restarts(ann)
@@ -192,7 +193,7 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
     await devices.close(ann)
     await bob.shows("new-cluster-title", "If the others never return")
     make_link(bob)
-    await bob.display.new_link._tasks["make"]
+    await bob.session.new_link._tasks["make"]
     await bob.shows("new-link-error", "first continue with this device's copy")
     bob.page.click("close-new-link", "panel-toggle", "force-new-cluster")
     bob.page.click("confirm")
@@ -216,20 +217,20 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
     try:
         devices.use_keeper(keeper.url)
         (ann,) = await meet(devices, 1)
-        assert ann.display.keeping is not None
-        await ann.display.keeping.keep()
+        assert ann.session.keeping is not None
+        await ann.session.keeping.keep()
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
         await keeper.stop()
         await devices.restarts(ann)
-        await ann.until(lambda: "keepers" in ann.display.new_link._tasks)
+        await ann.until(lambda: "keepers" in ann.session.new_link._tasks)
         for _ in range(links - 1):
             await ann.shows("role", "leader")
             make_link(ann)
             await devices.restarts(ann)
         await devices.reload(ann)
         await keeper.start()
-        await ann.until(lambda: not ann.display.new_link._notes.old_keys)
+        await ann.until(lambda: not ann.session.new_link._notes.old_keys)
         await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)
@@ -242,8 +243,8 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
 async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_link(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(lost_majority, "SURVEY_INTERVAL", 0.05)
-    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
+    monkeypatch.setattr(recovery, "SURVEY_INTERVAL", 0.05)
+    monkeypatch.setattr(recovery, "OFFER_AFTER", 0.05)
     ann, away, eve = await meet(devices, 3)
     await devices.close(away)
     make_link(ann)
@@ -265,10 +266,10 @@ async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_aw
 ) -> None:
     ann, ben = await meet(devices, 2)
     await devices.close(ben)
-    await asyncio.sleep(ann.display.node.config.learner_timeout)
+    await asyncio.sleep(ann.session.node.config.learner_timeout)
     await ann.until(lambda: not ann.app.member.status.learners)
     await devices.reload(ann)
     await ann.shows("role", "leader")
-    ann.display.new_link.change_kind(Kind.KEPT)
+    ann.session.new_link.change_kind(Kind.KEPT)
     ann.page.draw("bar")
     assert ann.page.is_shown("make-link")

@@ -13,9 +13,8 @@ from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
 from wraft.core import StorageFull
 from wraft.core.consensus import snapshots
 from wraft.core.memory import MemoryNetwork
-from wraft.web.notices.saving import has_data
-from wraft.web.shell import old_versions
-from wraft.web.storage.cluster_store import last_bookmark
+from wraft.web.shell import copies
+from wraft.web.storage.cluster_store import has_data, last_bookmark
 
 
 async def with_total(devices: Devices, total: int) -> Browser:
@@ -57,7 +56,7 @@ def delete(browser: Browser) -> None:
 async def test_no_number_of_switches_deletes_a_version(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(old_versions, "MAX_VERSIONS", 2)
+    monkeypatch.setattr(copies, "MAX_VERSIONS", 2)
     victim = await with_total(devices, 7)
     for total in 1, 2:
         other = await switch(devices, victim, total)
@@ -79,13 +78,13 @@ async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others
 ) -> None:
     device = await devices.add(bootstrap=True)
     await device.app.member.propose(Add(7))
-    device.display.panel._rejoin()
+    device.session.menu.rejoin()
     assert offered(device) == 7
     assert await devices.tasks.pop(device)
     other = await with_total(devices, 2)
     device.network = devices.network
     await devices.reload(device)
-    await device.until(lambda: has_data(device.display.node.status()))
+    await device.until(lambda: has_data(device.session.node.status()))
     device.page.click("add-old-version")
     device.page.click("confirm")
     await other.until(lambda: other.app.member.state.total == 7)
@@ -129,7 +128,7 @@ async def test_a_version_with_nothing_missing_stays_until_it_fits_among_the_earl
     await switch(devices, device, 1)
     await devices.restarts(device)
     await device.shows("saving", "Saved on 2 devices.")
-    device.display.poll()
+    device.session.poll()
     assert offered(device) == 7
     device.area.before_change = None
     await device.app.member.propose(Add(1))
@@ -140,7 +139,7 @@ async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(
     devices: Devices,
 ) -> None:
     victim = await devices.add(bootstrap=True)
-    keep: Any = victim.display.node._started().corruption.keep  # A repair needs it to return.
+    keep: Any = victim.session.node._started().corruption.keep  # A repair needs it to return.
     for _ in range(2):
         await victim.app.member.propose(Add(1))
         keep(None)
@@ -162,13 +161,13 @@ async def test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_ch
     other = await devices.add(bootstrap=True)
     clone = await devices.add()
     await clone.app.member.propose(Add(7))
-    before = clone.display.node.node_id
-    devices.network.disconnect(before, other.display.node.node_id)
+    before = clone.session.node.node_id
+    devices.network.disconnect(before, other.session.node.node_id)
     clone.app.member.propose(Add(1))
-    clone.display.node._started().on_superseded()
+    clone.session.node._started().on_superseded()
     await devices.restarts(clone)
     await other.until(lambda: other.app.member.state.total == 8)
-    assert clone.display.node.node_id != before
+    assert clone.session.node.node_id != before
     assert offered(clone) == 7
 
 
@@ -176,7 +175,7 @@ async def test_a_clone_whose_state_does_not_fit_keeps_its_journal(devices: Devic
     clone = await devices.add(bootstrap=True)
     await clone.app.member.propose(Add(7))
     clone.area.quota = clone.area.used
-    clone.display.node._started().on_superseded()
+    clone.session.node._started().on_superseded()
     await clone.until(lambda: clone.page.is_shown("old-version"))
     assert (clone.runner._after_stop, offered(clone)) == (None, 7)
 
@@ -189,15 +188,18 @@ async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
     victim = await devices.add()
     await victim.app.member.propose(Add(7))
     await victim.until(lambda: victim.app.member.state.total == 7)
-    node, pair = leader.display.node, [one.display.node.node_id for one in (leader, victim)]
+    node, pair = leader.session.node, [one.session.node.node_id for one in (leader, victim)]
     devices.network.disconnect(*pair)
     monkeypatch.setattr(node._machine, "snapshot", lambda: b"junk")
     with anyio.fail_after(30):
         while node.status().first_log_index <= victim.app.member.status.last_log_index + 1:
             await node.propose(Add(1))
             node.admin.take_snapshot()
+    on_disk = dict(victim.area.items)
     devices.network.connect(*pair)
     await victim.until(lambda: victim.app.member.status.state_error is not None)
+    await victim.page.finish()
+    victim.area.items = on_disk  # as after killing the browser
     await devices.reload(victim)
     assert victim.app.member.state.total == 0
     assert offered(victim) == 7

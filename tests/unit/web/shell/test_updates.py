@@ -11,7 +11,7 @@ from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin
 from wraft.core.errors import MissingRelease, UnsupportedVersion
 from wraft.web.document import Document
-from wraft.web.notices.errors import outdated_notice
+from wraft.web.page.errors import outdated_notice
 from wraft.web.storage.cluster_store import PendingChangeStore
 
 
@@ -24,7 +24,7 @@ async def test_a_pending_change_that_the_stored_data_includes_is_not_shown_twice
         patch.setattr(PendingChangeStore, "__delitem__", lambda *_: None)
         await other.app.member.propose(Add(5))
     if in_snapshot:
-        other.display.node.admin.take_snapshot()
+        other.session.node.admin.take_snapshot()
         await other.until(lambda: other.app.member.status.snapshot_index > 1)
     await devices.close(leader)
     await devices.reload(other)
@@ -35,7 +35,7 @@ async def test_a_pending_change_that_the_stored_data_includes_is_not_shown_twice
 
 def fail_to_switch(browser: Browser, monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
     """The next configuration in its log names a release that it cannot use."""
-    monkeypatch.setattr(browser.display.node._machine, "use_release", Mock(side_effect=error))
+    monkeypatch.setattr(browser.session.node._machine, "use_release", Mock(side_effect=error))
 
 
 @pytest.mark.parametrize(
@@ -54,7 +54,7 @@ async def test_a_page_that_cannot_apply_the_log_asks_for_an_update_and_says_how_
     old = await devices.add()
     request = old.page.screens.requestUpdate
     request.return_value = update
-    old.display.poll()
+    old.session.poll()
     request.assert_not_called()
     fail_to_switch(old, monkeypatch, error)
     await devices.add()

@@ -35,8 +35,12 @@ class Keepers:
 class Screen:
     def __init__(self) -> None:
         self.browser, self.keepers = Browser(), Keepers()
-        key = ViewKey(bytes(16), bytes(32))
-        self.viewing = viewing.Viewing(self.browser.page, self.browser.app, key, "/")
+        self.open()
+
+    def open(self) -> None:
+        self.browser.open()
+        key, area = ViewKey(bytes(16), bytes(32)), self.browser.area
+        self.viewing = viewing.Viewing(self.browser.page, self.browser.app, key, "/", lambda: area)
 
     def text(self, name: str) -> str:
         self.viewing.poll()
@@ -97,6 +101,19 @@ async def test_it_says_that_the_link_was_replaced(screen: Screen) -> None:
     screen.keepers.has(1)
     screen.keepers.report(SourceStatus(has_data=True, is_live=True, is_replaced=True))
     assert "has a new link" in screen.text("view-state")
+
+
+async def test_it_opens_offline_until_the_link_is_replaced(screen: Screen) -> None:
+    screen.keepers.has(5)
+    assert screen.total() == 5
+    screen.open()
+    await screen.viewing.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
+    screen.keepers.report(SourceStatus(error="No answer."))
+    assert (screen.total(), screen.text("view-state")) == (5, "It may be out of date. No answer.")
+    screen.keepers.has(6)
+    assert (screen.total(), len(screen.browser.area.items)) == (6, 1)
+    screen.keepers.report(SourceStatus(has_data=True, is_replaced=True))
+    assert (screen.total(), screen.browser.area.items) == (6, {})
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import RaftError, StorageInUse
-from wraft.web.notices.errors import ErrorScreen, Update, error_screen
+from wraft.web.page.errors import ErrorScreen, Update, error_screen
 from wraft.web.page.messages import ConfirmDialog, MessageBar, error_text
 from wraft.web.page.urls import PageAddress
 from wraft.web.storage.storage_manager import StorageManager

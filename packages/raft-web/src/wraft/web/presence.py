@@ -35,9 +35,8 @@ from wraft.web.identity import (
     initials,
     new_profile,
 )
-from wraft.web.notices.saving import has_data
 from wraft.web.page.messages import button, dialog
-from wraft.web.storage.cluster_store import MemberNames
+from wraft.web.storage.cluster_store import MemberNames, has_data
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status

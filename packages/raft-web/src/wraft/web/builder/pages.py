@@ -26,6 +26,7 @@ PARTS = (
     "last_view.js",
     "member.css",
     "python.mjs",
+    "dismiss.mjs",
     "requirements.mjs",
     "shell.css",
     "snapshot_worker.mjs",

@@ -1,4 +1,4 @@
-"""Messages above the status bar, banners, dialogs and confirmation prompts."""
+"""Messages above the status bar, dialogs and confirmation prompts."""
 
 from __future__ import annotations
 
@@ -28,12 +28,6 @@ def button(
     return h.button(label, type="button", class_=kind, data_testid=name, on_click=on_click, **more)
 
 
-def banner(name: str, text: h.Child, *buttons: h.Child, kind: str = "") -> h.Element:
-    """Return a line above the status bar, with a text and what the user can do about it."""
-    classes = ("banner asks", kind)
-    return h.div(text and h.span(text), buttons, class_=classes, data_testid=name, key=name)
-
-
 def line(name: str, text: str, kind: str, role: str) -> h.Element:
     """Return a paragraph that screen readers announce. It is hidden while it has no text."""
     return h.p(text, class_=kind, role=role, hidden=not text, data_testid=name)
@@ -44,12 +38,10 @@ def choice(label: str, hint: str, **radio: object) -> h.Element:
     return h.label(h.input(type="radio", autocomplete="off", **radio), h.span(label, h.small(hint)))
 
 
-def dialog(name: str, content: h.Child, on_close: Callable[[], None], **more: object) -> h.Element:
+def dialog(name: str, content: h.Child, on_close: Callable[[], None]) -> h.Element:
     """Return a modal dialog, open while it has content. Its heading has the id `raft-<name>`."""
     label, is_open = f"raft-{name}", bool(content)
-    return h.dialog(
-        content, modal=is_open, on_close=on_close, class_=name, aria_labelledby=label, **more
-    )
+    return h.dialog(content, modal=is_open, on_close=on_close, class_=name, aria_labelledby=label)
 
 
 class Message(NamedTuple):

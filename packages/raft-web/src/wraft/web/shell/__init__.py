@@ -1,4 +1,4 @@
 """Runs an app as a member of a cluster in a browser window, and draws what is around the app.
 
-Imports all other folders that run in a page.
+Data flows one way: `session` collects facts, `screen` decides what to say, and `bar` draws it.
 """

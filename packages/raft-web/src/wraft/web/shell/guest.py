@@ -24,7 +24,7 @@ from wraft.transport.common.cluster_key import LINK_QUERY, parse_invitation
 from wraft.web.app import CannotJoin
 from wraft.web.document import Document, Region
 from wraft.web.elements import make
-from wraft.web.notices.errors import error_screen, moved_screen
+from wraft.web.page.errors import error_screen, moved_screen
 from wraft.web.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
 from wraft.web.shell.tab import Ending, Tab, last_or_new
@@ -212,12 +212,12 @@ class Guest:
         return await self._room.confirm(question, yes)
 
     async def keep(self) -> None:
-        display = self._tab.display
-        if display is None:
+        session = self._tab.session
+        if session is None:
             raise Stopped(self.error)
-        if display.keeping is None:
+        if session.keeping is None:
             raise ValueError("This room is devices-only. Create one with join(..., keepers=[...])")
-        await display.keeping.keep()
+        await session.keeping.keep()
 
     # --- events ---------------------------------------------------------------------------------
 
@@ -231,15 +231,16 @@ class Guest:
         for receiver in [*self._receivers]:
             receiver(sender, data)
 
-    def _read_display(self) -> bool:
+    def _read_screen(self) -> bool:
         """Copy the bar's messages, and return whether they have changed."""
         before = self.saving, self.error
-        display = self._tab.display
-        self.saving, self.error = display.status_messages() if display else before
+        if self._tab.session is not None:
+            screen = self._tab.session.screen()
+            self.saving, self.error = "" if screen.opening else screen.saving.text, screen.error
         return before != (self.saving, self.error)
 
     def _poll(self) -> None:
-        if not self._read_display():
+        if not self._read_screen():
             return
         if self._shown.done():
             self._notify()
@@ -247,7 +248,7 @@ class Guest:
             self._messages.on_show(self.error)
 
     def _refresh(self) -> None:
-        self._read_display()
+        self._read_screen()
         self._notify()
 
     def _notify(self) -> None:
@@ -286,6 +287,7 @@ class _GuestDocument(Document):
     """
 
     _host: Any = None
+    _listening: Any = None
 
     async def attach(self, *, bar: bool) -> None:
         """Put the regions at the end of the page.
@@ -308,11 +310,16 @@ class _GuestDocument(Document):
         window.document.body.append(self._host)
         for region in regions:
             self.draw(region)
+        dismiss = await run_js("url => import(url)")(self.script_url(_static("dismiss.mjs")))
+        if self._host.isConnected:
+            self._listening = dismiss.closeOnEscapeOrTap(foot)
 
     def detach(self) -> None:
         """Take the regions out of the page."""
         if self._host is not None:
             self._host.remove()
+        if self._listening is not None:
+            self._listening.abort()
 
     def _find(self, region: Region) -> Any:
         return self._host and self._host.shadowRoot.querySelector(f'[data-region="{region}"]')

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import RaftError
 from wraft.transport.keeper import OtherCopy
-from wraft.web.notices.saving import has_data
 from wraft.web.page.messages import Question, error_text
+from wraft.web.storage.cluster_store import has_data
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -105,7 +105,7 @@ class Keeping:
     def notice(self, status: Status) -> str:
         """Say why a majority of the keepers stores no changes; "" if that is not known."""
         keepers = self._transport.keepers
-        is_closed = status.closed or any(one.is_closed for one in keepers)  # `NewLink` says that.
+        is_closed = status.closed or any(one.is_closed for one in keepers)  # A banner says that.
         if not status.keepers or status.error is not None or is_closed:
             return ""
         if self.is_gone(status):

@@ -9,45 +9,27 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import (
-    Config,
-    Node,
-    StorageFailed,
-    StorageInUse,
-    is_keeper,
-    name_of,
-)
-from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.storage.localstorage import LocalStorage, free_space
-from wraft.transport.common import (
-    CombinedTransport,
-    new_member_id,
-)
+from wraft.core import Config, Node, StorageFailed, StorageInUse, name_of
+from wraft.storage.localstorage import LocalStorage
+from wraft.transport.common import CombinedTransport, new_member_id
 from wraft.transport.common.cluster_key import Kind
-from wraft.web.administration.new_link import NewLink, offer_new_link
-from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.identity import Identity
 from wraft.web.internals import Internals
-from wraft.web.notices.connection import (
-    ConnectionFailures,
-    event_notice,
+from wraft.web.shell.copies import Copies
+from wraft.web.shell.network import (
+    Network,
 )
-from wraft.web.page.urls import introducer_urls
-from wraft.web.shell.invitation import Invitation
-from wraft.web.shell.keeping import Keeping
-from wraft.web.shell.member_display import MemberDisplay
-from wraft.web.shell.old_versions import OldVersions
+from wraft.web.shell.session import Session
 from wraft.web.shell.window_member import WindowMember
 from wraft.web.storage.cluster_store import PendingChangeStore
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.keeper.platform import Platform
-    from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Page
     from wraft.web.document import Document
-    from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
+    from wraft.web.storage.cluster_store import ClusterStore
 
 _WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
 _NO_SPACE: Final = (
@@ -80,14 +62,13 @@ class MemberRunner:
     ) -> None:
         self.route = route
         self.store = store
-        self.display: MemberDisplay | None = None
+        self.session: Session | None = None
         """Exists while the member runs."""
         self._document = document
         self._page = page
-        self._connect = connect
-        self._connect_keepers = connect_keepers
+        self._connect = partial(Network, document, store.key, connect, connect_keepers)
         self._platform = platform if getattr(page, "viewable", False) else None
-        self._old_versions = OldVersions(document, store, page.make_state)
+        self._copies = Copies(document, store, page.make_state)
         self._storage_loss: Exception | None = None
         self._on_close: list[Callable[[], object]] = []
         self._stop = asyncio.Event()
@@ -104,44 +85,31 @@ class MemberRunner:
         """
         store = self.store
         await store.recover()
-        self._old_versions.draw()  # also if the member cannot start
+        self._copies.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
-        await self._run_member(member, bootstrap=bootstrap, entered=entered)
+        session = await self._assemble(member, bootstrap=bootstrap)
+        async with session.node as node:
+            if bootstrap and not node.status().voters:  # It has waited for this cluster before.
+                node.admin.bootstrap()
+            entered()
+            self.session, session.room.route = session, self.route  # It may have changed meanwhile.
+            self._stop_if_storage_lost()
+            session.open(is_new=bootstrap)
+            try:
+                await self._stop.wait()
+            finally:
+                session.close()
+                self.session = None
         if self._after_stop is not None:
             await self._after_stop()
         return self._after_stop is not None
 
-    async def _run_member(
-        self, member: str, *, bootstrap: bool, entered: Callable[[], None]
-    ) -> None:
-        display = await self._assemble(member, bootstrap=bootstrap)
-        async with display.node as node:
-            if bootstrap and not node.status().voters:  # It has waited for this cluster before.
-                node.admin.bootstrap()
-            entered()
-            self.display, display.room.route = display, self.route  # It may have changed meanwhile.
-            self._stop_if_storage_lost()
-            display.room.continue_changes()
-            missing = getattr(self._page, "missing_items", None)
-            rejoin = partial(self._restart, node, AfterStop.REJOIN)
-            self._old_versions.watch(node, display.room, missing, rejoin)
-            display.open(is_new=bootstrap)
-            try:
-                await self._stop.wait()
-            finally:
-                display.close()
-                self.display = None
-
-    async def _assemble(self, member: str, *, bootstrap: bool) -> MemberDisplay:
+    async def _assemble(self, member: str, *, bootstrap: bool) -> Session:
         """Make the node, and the parts below and above it."""
         document, page, store = self._document, self._page, self.store
-        settings, connection = document.settings, ConnectionFailures()
         priority = await voter_priority(document.window)
-        urls = introducer_urls(settings.introducer, document.address)
-        transport = self._connect(urls, store.key, on_event=partial(self._on_event, connection))
-        keepers = None
-        if settings.keepers:  # For a devices-only cluster, they only relay.
-            keepers = self._keepers_of(store.key, on_event=lambda _: document.redraw())
+        network = self._connect()
+        transport, keepers = network.direct, network.keepers
         storage = store.open(member, on_lost=self._on_storage_lost)
         parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
         self._on_close = [one.leave for one in parts]
@@ -167,7 +135,7 @@ class MemberRunner:
             queue=PendingChangeStore(
                 store, document.window.sessionStorage, self._on_fragile_changes
             ),
-            keep_corrupt=lambda _: self._old_versions.keep_corrupt(node.contents),
+            keep_corrupt=lambda _: self._copies.keep_corrupt(node.contents),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
         internals = Internals(
@@ -178,83 +146,33 @@ class MemberRunner:
             durability=store.durability,
             stop=self.stop,
         )
-        keeps_refused = getattr(page, "keeps_refused", False)
-        identity = Identity(store, is_creator=bootstrap)
         room = WindowMember(
             document,
             node,
             store,
             self.route,
             internals,
-            identity=identity,
-            keeps_refused=keeps_refused,
+            identity=Identity(store, is_creator=bootstrap),
+            keeps_refused=getattr(page, "keeps_refused", False),
         )
-        new_link = NewLink(
+        return Session(
             document,
-            store,
+            page,
             node,
             room,
-            presence=room.presence,
-            keepers=keepers,
-            keepers_of=self._keepers_of,
+            network,
+            copies=self._copies,
             restart=self._restart_after,
-            adopt=self._old_versions.adopt,
+            platform=self._platform,
         )
-        panel = AdministrationPanel(
-            document,
-            node,
-            restart=partial(self._restart, node),
-            local_space=partial(self._local_space, storage),
-            with_names=room.presence.names.put_into,
-            keep_copy=lambda: self._old_versions.keep(room.salvage, "replaced"),
-            on_removed=new_link.offer,
-        )
-        keeping = None
-        if keepers is not None and store.kind is Kind.KEPT:
-            keeping = Keeping(document, node, keepers, page.make_state())
-        return MemberDisplay(
-            document=document,
-            page=page,
-            store=store,
-            node=node,
-            room=room,
-            transport=transport,
-            keepers=keepers,
-            connection=connection,
-            panel=panel,
-            invitation=Invitation(document, store.key, keeping, new_link, self._platform),
-            new_link=new_link,
-            keeping=keeping,
-            old_versions=self._old_versions if settings.entry else None,
-        )
-
-    def _keepers_of(self, key: str, **options: object) -> KeeperTransport:
-        urls = introducer_urls(self._document.settings.keepers, self._document.address)
-        return self._connect_keepers(key, urls, **options)
-
-    async def _finish(self, node: Node[Any], after_stop: AfterStop) -> None:
-        """Carry out what the user decided, now that the member has stopped."""
-        store = self.store
-        if after_stop is AfterStop.FORCE_NEW_CLUSTER:
-            member, status = node.node_id, node.status()
-            forced = await force_new_cluster(
-                store.open(member),
-                member,
-                others_are_lost=True,
-                skip=(status.stuck_entry,) if status.stuck_entry else (),
-            )
-            if not (status.keepers or all(map(is_keeper, forced.gone))):  # a device was lost
-                offer_new_link(store)
-        else:
-            await store.clear_member()
 
     # --- called by the shell --------------------------------------------------------------------
 
     def on_page_close(self) -> None:
         """The page is being closed: tell the other members immediately."""
-        if self.display is not None:
-            self.display.room.presence.people.leave()
-            self.display.node.admin.step_down()
+        if self.session is not None:
+            self.session.room.presence.people.leave()
+            self.session.node.admin.step_down()
         for step in self._on_close:
             step()
 
@@ -262,8 +180,8 @@ class MemberRunner:
         """Another tab runs the member now: send and store nothing more."""
         for step in self._on_close:
             step()
-        if self.display is not None:
-            self.display.node.halt(StorageInUse("another tab has taken over"))
+        if self.session is not None:
+            self.session.node.halt(StorageInUse("another tab has taken over"))
 
     def stop(self) -> None:
         """Stop the member cleanly, so that `run` returns."""
@@ -272,17 +190,11 @@ class MemberRunner:
     def set_route(self, route: str) -> None:
         """The route in the URL has changed."""
         self.route = route
-        if self.display is not None:
-            self.display.room.route = route
+        if self.session is not None:
+            self.session.room.route = route
             self._document.refresh_app()
 
     # --- called by the member and its parts -----------------------------------------------------
-
-    def _on_event(self, connection: ConnectionFailures, event: TransportEvent) -> None:
-        connection.on_event(event)
-        if warning := event_notice(event):
-            self._document.messages.show(warning)
-        self._document.redraw()
 
     def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
         self._document.messages.dismiss(_NO_SPACE)
@@ -295,21 +207,12 @@ class MemberRunner:
         self._stop_if_storage_lost()
 
     def _stop_if_storage_lost(self) -> None:
-        if self._storage_loss is not None and self.display is not None:
-            self.display.node.halt(StorageFailed(str(self._storage_loss)))
-
-    def _restart(self, node: Node[Any], after_stop: AfterStop) -> None:
-        self._restart_after(partial(self._finish, node, after_stop))
+        if self._storage_loss is not None and self.session is not None:
+            self.session.node.halt(StorageFailed(str(self._storage_loss)))
 
     def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:
         self._after_stop = self._after_stop or work  # The first decision counts.
         self._stop.set()
-
-    def _local_space(self, storage: MemberStorage) -> int | None:
-        store = self.store
-        if not isinstance(storage, LocalStorage):
-            return None
-        return free_space(store.area, store.app, store.name, storage.used)
 
 
 def identify_member(window: Any, stored: str | None) -> str:

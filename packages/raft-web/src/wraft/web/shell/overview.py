@@ -21,6 +21,7 @@ from wraft.web import html as h
 from wraft.web.identity import make_owner
 from wraft.web.page.messages import KIND_NAMES, Question, button, choice, error_text, size_text
 from wraft.web.page.urls import find_view_key, format_fragment, is_owner_link
+from wraft.web.shell.copies import open_copy
 from wraft.web.storage.cluster_store import (
     ClusterStore,
     StoredCluster,
@@ -28,7 +29,7 @@ from wraft.web.storage.cluster_store import (
     delete_pending_changes,
     stored_clusters,
 )
-from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file, kind_of_file
+from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
 
 if TYPE_CHECKING:
     from wraft.web.document import Document
@@ -187,25 +188,24 @@ class Overview:
 
     async def _open_file(self, file: Any) -> None:
         """Start a cluster with the data in the chosen file."""
-        app, messages = self._document.settings.name, self._document.messages
+        messages = self._document.messages
         messages.clear()  # messages about earlier attempts
         try:
             text = await _read(file)
-            contents = decode_file(text, app, self._make_state())
+            key = self._document.settings.new_key(kind_of_file(text), self._durability)
+            await open_copy(text, self._store(key), self._make_state())
         except BadFile as error:
             messages.show(f"{error} Nothing was changed.")
-            return
-        key = self._document.settings.new_key(kind_of_file(text), self._durability)
-        store = ClusterStore(self._area, self._browser, app, key)
-        try:
-            await store.create(contents)
         except StorageError as error:
             messages.show(
                 "This browser cannot store this file. Delete what you do not need, then try again "
                 f"({error_text(error)}). Nothing was changed."
             )
-            return
-        self._enter(store.key, bootstrap=True)
+        else:
+            self._enter(key, bootstrap=True)
+
+    def _store(self, key: str) -> ClusterStore:
+        return ClusterStore(self._area, self._browser, self._document.settings.name, key)
 
     def _join(self, link: str) -> None:
         if view_key := find_view_key(link):
@@ -221,9 +221,7 @@ class Overview:
         else:
             self._invalid_links.clear()
             if is_owner_link(link):
-                make_owner(
-                    ClusterStore(self._area, self._browser, self._document.settings.name, key)
-                )
+                make_owner(self._store(key))
             self._enter(key, bootstrap=False)
 
     async def _ask_to_clear(self, name: str | None = None) -> None:

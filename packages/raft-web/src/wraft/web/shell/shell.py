@@ -19,7 +19,7 @@ from wraft.web.app import Page
 from wraft.web.document import Document
 from wraft.web.elements import listen
 from wraft.web.identity import make_owner
-from wraft.web.notices.errors import STOPPED, error_screen, moved_screen
+from wraft.web.page.errors import STOPPED, error_screen, moved_screen
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import (
     OVERVIEW,

@@ -26,8 +26,8 @@ from wraft.web.app import Page
 from wraft.web.document import Document
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import introducer_urls
-from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.member_runner import MemberRunner
+from wraft.web.shell.session import Session
 from wraft.web.shell.viewing import Viewing
 from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
 
@@ -82,9 +82,9 @@ class Tab:
         self._next_poll: asyncio.TimerHandle
 
     @property
-    def display(self) -> MemberDisplay | None:
-        """The member's runner, while one is running."""
-        return None if self.runner is None else self.runner.display
+    def session(self) -> Session | None:
+        """The member's session, while one is running."""
+        return None if self.runner is None else self.runner.session
 
     def open(self, *, on_poll: Callable[[], None] = lambda: None) -> None:
         """Listen to the page's events.
@@ -157,7 +157,7 @@ class Tab:
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a view-only link until the page is closed."""
         keepers = introducer_urls(self._document.settings.keepers, self._document.address)
-        self.viewing = Viewing(self._document, page, key, route)
+        self.viewing = Viewing(self._document, page, key, route, local_area)
         await self.viewing.run(keepers, BrowserPlatform(), self._token())
 
     def newest_key(self, key: str) -> str:
@@ -177,8 +177,8 @@ class Tab:
         running.cancel()
 
     def _poll(self) -> None:
-        if self.display is not None:
-            self.display.poll()
+        if self.session is not None:
+            self.session.poll()
             self._on_poll()
         if self.viewing is not None:
             self.viewing.poll()

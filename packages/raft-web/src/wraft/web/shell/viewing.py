@@ -6,17 +6,24 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
+from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import RaftError, Refused, Role, Status, Viewer, WrongApp
 from wraft.core.errors import MissingRelease
+from wraft.core.state_machine.timeline import Contents, Timeline
+from wraft.storage.localstorage import Area
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
 from wraft.web.app import Commands, Person
 from wraft.web.identity import Directory
-from wraft.web.notices.errors import ErrorScreen, outdated_notice
-from wraft.web.shell.opening_screen import STUCK_AFTER, Opening
+from wraft.web.page.errors import ErrorScreen, outdated_notice
+from wraft.web.shell.bar import opening_view
+from wraft.web.shell.copies import DailyVersions
+from wraft.web.shell.screen import STUCK_AFTER, Opening
 from wraft.web.shell.window_member import BaseRoom
+from wraft.web.storage.data_file import decode_file, encode_file
 
 if TYPE_CHECKING:
     from wraft.transport.common.cluster_key import ViewKey
@@ -27,13 +34,20 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger("wraft.web")
 
+_SAVE_INTERVAL: Final = 5.0  # seconds
+
 _NOBODY: Final = Person("viewer", "Viewer", "#6a7080", "")
 
 
 class Viewing:
-    """Follows the keepers, and draws the app and its bar."""
+    """Follows the keepers, and draws the app and its bar.
 
-    def __init__(self, document: Document, page: Page, key: ViewKey, route: str) -> None:
+    :param area: returns the local storage, which keeps the last state for visits without a network
+    """
+
+    def __init__(
+        self, document: Document, page: Page, key: ViewKey, route: str, area: Callable[[], Area]
+    ) -> None:
         self.key = key
         self._document = document
         self._noun = document.settings.noun
@@ -42,7 +56,16 @@ class Viewing:
         self._viewer.observe(self._on_change)
         self._status = SourceStatus()
         self._room = ViewerRoom(document, key, route, self._viewer)
-        self._began = time.monotonic()
+        self._began = self._next_save = time.monotonic()
+        self._saved_entry = (0, 0)  # its index and term
+        app, name = document.settings.name, sha256(str(key).encode()).hexdigest()[:16]
+        self._versions = lambda: DailyVersions(area(), app, lambda: [name])
+        with suppress(Exception):  # There may be no storage, no copy, or an unreadable one.
+            versions = self._versions()
+            versions.trim()
+            self._room.copy = decode_file(
+                versions.read(versions.items()[0]), app, page.make_state()
+            )
 
     async def run(self, keepers: Sequence[str], platform: Platform, token: Token | None) -> None:
         """Show the data that the keepers at these URLs have, until the page is closed."""
@@ -51,7 +74,7 @@ class Viewing:
             why = f"A view-only link needs a server to store the {self._noun}. This site has none."
             document.show_error(ErrorScreen(why, "Ask its sender for an edit link."))
             return
-        document.show("opening", lambda: Opening(self._describe(self._status)).view(self._noun))
+        document.show("opening", lambda: opening_view(Opening(self._describe()), self._noun))
         document.show_screen("opening")
         await follow(self._viewer, self.key, keepers, platform, report=self._on_status, token=token)
 
@@ -66,8 +89,30 @@ class Viewing:
             self._document.request_update(lacks_release=isinstance(error, MissingRelease))
         self._choose_screen()
         self._document.redraw()
+        with suppress(Exception):  # The app's code may raise, and the browser may refuse.
+            self._update_copy()
+
+    def _update_copy(self) -> None:
+        viewer, versions, now = self._viewer, self._versions(), time.monotonic()
+        is_due = (viewer.index, viewer.term) != self._saved_entry and now >= self._next_save
+        if self._status.is_replaced:
+            versions.remove(versions.items())
+        elif is_due and self._status.has_data and not viewer.error:
+            self._saved_entry, self._next_save = (viewer.index, viewer.term), now + _SAVE_INTERVAL
+            contents = Contents(viewer.state, Timeline(), viewer.configuration.metadata_by_name)
+            older = versions.items()
+            versions.add(encode_file(self._document.settings.name, contents))
+            versions.remove(older)
+            versions.trim()
+
+    def _has_something_to_show(self) -> bool:
+        status = self._status
+        is_cut_off = bool(status.error) or time.monotonic() - self._began >= STUCK_AFTER
+        return status.has_data or (is_cut_off and bool(self._room.copy) and not status.is_replaced)
 
     def _on_status(self, status: SourceStatus) -> None:
+        if status.has_data:
+            self._room.copy = None
         if status != self._status:
             self._status = status
             self._document.redraw()
@@ -85,14 +130,14 @@ class Viewing:
         elif error and document.screen != "error":
             document.freeze()
             document.show_error(self._explain(error))
-        elif self._status.has_data and document.screen == "opening":
+        elif self._has_something_to_show() and document.screen == "opening":
             document.show_app(self._page, cast("FullRoom[Any]", self._room))
             document.show("bar", self._bar)
 
     def _bar(self) -> h.Element:
         status = self._status
         is_live = status.is_live and not (status.is_replaced or self._viewer.error)
-        state = h.span(self._describe(status), class_="advice", data_testid="view-state")
+        state = h.span(self._describe(), class_="advice", data_testid="view-state")
         line = h.p(
             h.span(class_=("lamp", is_live and "safe"), aria_hidden=True),
             h.span("You can only look. ", state, role="status", data_testid="view-bar"),
@@ -100,8 +145,8 @@ class Viewing:
         )
         return h.section(line, class_="bar", aria_label="Status")
 
-    def _describe(self, status: SourceStatus) -> str:
-        noun, is_shown = self._noun, self._document.screen == "running"
+    def _describe(self) -> str:
+        status, noun, is_shown = self._status, self._noun, self._document.screen == "running"
         if status.is_replaced:
             return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
         if isinstance(self._viewer.error, MissingRelease):
@@ -138,6 +183,8 @@ class ViewerRoom(BaseRoom):
     can_write = is_owner = False
     changes = people = ()
     me = _NOBODY
+    copy: Contents | None = None
+    """The state of the last visit, until a keeper has sent the current one."""
 
     def __init__(self, document: Document, key: ViewKey, route: str, viewer: Viewer[Any]) -> None:
         super().__init__(document, str(key), route, time.time)
@@ -147,7 +194,7 @@ class ViewerRoom(BaseRoom):
 
     @property
     def state(self) -> Any:
-        return self._viewer.state
+        return (self.copy or self._viewer).state
 
     optimistic_state = state
 
@@ -194,7 +241,8 @@ class ViewerRoom(BaseRoom):
         return message
 
     def name_of(self, person: str) -> str:
-        self._directory.update(self._viewer.configuration.metadata_by_name)
+        live = self._viewer.configuration.metadata_by_name
+        self._directory.update(self.copy.metadata if self.copy else live)
         return self._directory.name_of(person)
 
     def observe_messages(self, _callback: object) -> Callable[[], None]:

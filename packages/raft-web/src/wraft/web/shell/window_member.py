@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from wraft.core import CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
 from wraft.core.state_machine.commands import Guess
 from wraft.web.app import Commands, L
-from wraft.web.notices.errors import failed_write, obsolete_change
 from wraft.web.optimistic import OptimisticState
+from wraft.web.page.errors import failed_write, obsolete_change
 from wraft.web.page.urls import format_fragment, parse_fragment
 from wraft.web.presence import MARK, PeopleBar
 

@@ -1,4 +1,5 @@
 // Starts Python and the shell (wraft.web.shell.shell), or says why it cannot.
+import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { unmetRequirement } from "./requirements.mjs";
@@ -149,10 +150,14 @@ const showUnfolded = ({ target }) => {
 };
 document.addEventListener("toggle", showUnfolded, { capture: true }); // it does not bubble
 
+const foot = document.querySelector("#raft-shell .foot");
+closeOnEscapeOrTap(foot);
+closeOnBack(foot);
+
 // The styles reserve space below the page for the messages and the status bar.
 new ResizeObserver(([{ target }]) => {
   root.style.setProperty("--raft-foot", `${target.offsetHeight}px`);
-}).observe(document.querySelector("#raft-shell .foot"));
+}).observe(foot);
 
 // If Pyodide cannot load a file, it may wait forever.
 let stopLoading;

@@ -13,7 +13,7 @@ itself, so the page stores a bookmark. Anyone who can read that can also read th
 
 from __future__ import annotations
 
-import secrets
+import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
@@ -21,14 +21,13 @@ from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
-from wraft.core import JournalDamaged, Node, StorageError, StorageFull, prepare_bootstrap
+from wraft.core import JournalDamaged, Node, Status, StorageError, StorageFull
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.timeline import Contents
 from wraft.core.types import CLOSED
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import BACKUP, JOURNAL, SYNCED, Browser, IndexedDbStorage
 from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
-from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of, kind_of
 from wraft.transport.common.decoding import JsonDecoder
 
@@ -51,11 +50,11 @@ _NAMES: Final = "raft-web-names/{app}/{name}"
 IDENTITY: Final = "raft-web-person/{app}/{name}"
 """Who this browser's user is (`wraft.web.identity`)."""
 LINK_NOTES: Final = "raft-web-link/{app}/{name}"
-"""What is left to do about a new link (`administration.new_link`)."""
+"""What is left to do about a new link (`shell.new_link`)."""
 OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
-"""Followed by a number and a reason: a discarded state (`shell.old_versions`)."""
+"""Followed by a number and a reason: a discarded state (`shell.copies`)."""
 DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
-"""Followed by a Unix time: the state at that time (`shell.old_versions`)."""
+"""Followed by a Unix time: the state at that time (`shell.copies`)."""
 _SUBMITTED: Final = "raft-web-submitted/{app}/"
 """Followed by a cluster key: a form that `static/last_view.js` has yet to pass to the app."""
 _FLUSHED: Final = "raft-web-flushed/{app}/{name}"
@@ -66,6 +65,15 @@ _BACKUP_LIFETIME: Final = 600.0
 
 MAX_NAMES: Final = 50
 """How many names are remembered. The most recently seen are kept."""
+
+
+def has_data(status: Status) -> bool:
+    """Whether this member has the data.
+
+    The entry that adds it as a member follows all data that was written earlier.
+    """
+    is_member = status.node_id in {*status.voters, *status.learners}
+    return is_member and status.applied_index >= status.configuration_index
 
 
 class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -94,6 +102,7 @@ class ClusterStore:
         self.app = app
         self.area = area
         self.browser = browser
+        self._flushing = asyncio.Lock()
 
     async def find_member(self) -> str | None:
         """Return the id of the member that has its journal here, or None if there is none.
@@ -118,18 +127,6 @@ class ClusterStore:
         if self.durability is Durability.DISK:
             return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
         return LocalStorage(self.area, browser, *names, on_lost=on_lost)
-
-    async def create(self, contents: Contents) -> None:
-        """Store a new cluster that starts with these contents.
-
-        :raises StorageError: the browser refuses; nothing is left of the cluster then
-        """
-        member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
-        try:
-            await prepare_bootstrap(self.open(member), member, contents)
-        except StorageError:
-            await delete_cluster(self.area, self.browser, self.app, self.name)
-            raise
 
     async def salvage(self, empty: Any, unless_closed_by: str | None) -> Contents | None:
         """Replay the journal offline. Return None if there is none, or if that member closed it.
@@ -191,7 +188,7 @@ class ClusterStore:
         the items to IndexedDB. Errors are ignored, because the step may be what frees space.
         """
         with suppress(StorageError):
-            async with self._backup() as (backup, _):
+            async with self._flushing, self._backup() as (backup, _):
                 now = max(time.time(), self.load(_FLUSHED, float) + 1)
                 keys = _keys_of(self.area, self.app, self.name)
                 items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}

@@ -77,10 +77,7 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     :param empty: a new state of the app, which may be modified
     :raises BadFile: the file belongs to another app, or is damaged
     """
-    try:
-        file = JsonDecoder(_File).decode(text)
-    except msgspec.DecodeError:
-        raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
+    file = _parse(text)
     if file.app != app:
         other = file.app[:_MAX_QUOTED]
         raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
@@ -102,9 +99,16 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
 
 
 def kind_of_file(text: str) -> Kind:
-    """Return the kind of the cluster that saved a file. `decode_file` must have accepted it."""
-    file: _File = JsonDecoder(_File).decode(text)
-    return file.kind
+    """Return the kind of the cluster that saved a file. Raises `BadFile`."""
+    return _parse(text).kind
+
+
+def _parse(text: str) -> _File:
+    try:
+        file: _File = JsonDecoder(_File).decode(text)
+    except msgspec.DecodeError:
+        raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
+    return file
 
 
 def _decode_state(file: _File, empty: Any) -> Any:

@@ -20,16 +20,17 @@ from wraft.transport.common.cluster_key import Kind, cluster_name, kind_of
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper.platform import Platform, Unsupported
 from wraft.web import html as h
-from wraft.web.notices.saving import CHANGING_KIND
 from wraft.web.page.messages import KIND_NAMES, button, dialog, error_text, line
 from wraft.web.page.urls import introducer_urls, other_links, own_link, owner_link
+from wraft.web.shell.saving import CHANGING_KIND
 
 if TYPE_CHECKING:
     from wraft.core import Status
-    from wraft.web.administration.new_link import NewLink
     from wraft.web.document import Document
     from wraft.web.page.settings import Settings
     from wraft.web.shell.keeping import Keeping
+    from wraft.web.shell.new_link import NewLink
+    from wraft.web.shell.screen import Facts
 
 _CHANGE_TO: Final = {
     Kind.DEVICES: "Keep it only on our devices",
@@ -95,61 +96,63 @@ class Invitation:
     def close(self) -> None:
         self._is_open = False
 
-    def view(self, status: Status, error: str, *, is_owner: bool) -> h.Element:
-        """Return the dialog.
+    def view(self, facts: Facts, *, is_owner: bool) -> h.Element:
+        content = self._is_open and self._content(facts, is_owner=is_owner)
+        return dialog("invite", content, self.close)
 
-        :param error: why no other device can connect now, or ""
-        """
-        content = self._is_open and self._content(status, error, is_owner=is_owner)
-        return dialog("invite", content, self.close, closedby="any")
-
-    def _content(self, status: Status, error: str, *, is_owner: bool) -> h.Child:
+    def _content(self, facts: Facts, *, is_owner: bool) -> h.Child:
+        status, error = facts.status, facts.connection_error
         keeping, title = self._keeping, self._document.data_title
         if len(title) > _MAX_TITLE:
             title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
         heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
         has_keepers = bool(self._document.settings.keepers)
         is_cut_off = not (has_keepers or self._document.has_webrtc())  # No link would work.
-        is_busy = self._new_link.is_changing_kind or not (keeping is None or keeping.is_ready)
+        is_busy = facts.is_changing_kind or not (keeping is None or keeping.is_ready)
         is_ready = not (is_cut_off or is_busy or status.closed)
-        may_move = is_owner and self._new_link.can_make(status)
         has_link = self._access == "edit" or bool(status.keepers)  # Viewers read from the keepers.
-        can_share = is_ready and has_link and hasattr(self._document.window.navigator, "share")
+        progress = "" if keeping is None else keeping.progress(status)
+        if facts.is_changing_kind:
+            progress = CHANGING_KIND.message
+        state = line("keeping-state", progress, "quiet", "status")
+        is_stored = is_ready and bool(status.keepers)
+        code = self._codes.get(self._access)
         ways = (
+            has_link and self._link("" if status.keepers else error),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
-            h.div(self._link("" if status.keepers else error), hidden=not has_link),
-            self._access == "edit" and (self._process(status), self._other_windows()),
-            self._owner_link(is_owner=is_owner),
+            has_link
+            and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
+            self._access == "edit" and self._other_windows(),
+        )
+        kind = h.span(KIND_NAMES[kind_of(self._key)], data_testid="kind")
+        shows_kind = has_keepers and not facts.is_changing_kind
+        options = h.details(
+            h.summary("Options", shows_kind and (" · ", kind), data_testid="invite-options"),
+            is_stored and state,
+            is_owner and not (status.error or facts.replacement) and self._moves(facts),
+            is_ready and self._access == "edit" and self._process(status),
+            is_ready and self._owner_link(is_owner=is_owner),
+            key="options",
         )
         return (
             h.h2(heading, id="raft-invite"),
-            has_keepers and self._kind(status, may_change=may_move),
             is_cut_off and line("cut-off", error, "problem", "status"),
+            not is_stored and state,
             h.div(ways, hidden=not is_ready),
-            h.p(
-                may_move and button("Make a new link…", "new-link", self._ask_for_new_link, "text"),
-                can_share and button("Send…", "share", self._share, ""),
-                button("Done", "close-invite", self.close, ""),
-                class_="buttons",
-            ),
+            options,
+            h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
         )
 
-    def _kind(self, status: Status, *, may_change: bool) -> h.Child:
-        """Say where the data is stored, and offer the other kind."""
-        if self._new_link.is_changing_kind:
-            return line("keeping-state", CHANGING_KIND.message, "quiet", "status")
-        kind = kind_of(self._key)
-        other = Kind.DEVICES if kind is Kind.KEPT else Kind.KEPT
+    def _moves(self, facts: Facts) -> h.Element:
+        """Offer a link of the other kind, and a new one of the same kind."""
+        other = Kind.DEVICES if kind_of(self._key) is Kind.KEPT else Kind.KEPT
         change = partial(self._new_link.change_kind, other)
-        progress = "" if self._keeping is None else self._keeping.progress(status)
-        return (
-            h.p(
-                h.strong(KIND_NAMES[kind], data_testid="kind"),
-                may_change and button(_CHANGE_TO[other], "change-kind", change, "text"),
-                class_="kind",
-            ),
-            line("keeping-state", progress, "quiet", "status"),
+        can_change = bool(self._document.settings.keepers) and not facts.is_changing_kind
+        return h.p(
+            can_change and button(_CHANGE_TO[other], "change-kind", change),
+            button("Make a new link…", "new-link", self._ask_for_new_link),
+            class_="actions",
         )
 
     def _ask_for_new_link(self) -> None:
@@ -171,40 +174,29 @@ class Invitation:
         """Say what the link allows, and when it works."""
         noun = self._noun
         if self._access == "view" and status.keepers:
-            return h.p(
-                f"Everybody who has this link can read the {noun}, with all its changes. They "
-                "cannot change anything."
-            )
+            return h.p(f"Anyone with this link can read the {noun} and its changes.")
         if self._access == "view":
             has_keepers = self._document.settings.keepers
             how = f"This {noun} is not stored there." if has_keepers else "This site has none."
             text = f"A view-only link needs a server that stores the {noun}. {how}"
             return h.p(text, class_="together", data_testid="view-needs-keeper")
-        allows = h.p(
-            f"Everybody who has this link can read and change the {noun}. Send it only to people "
-            "you trust."
-        )
-        together = h.p(
-            h.strong("You must be there together."),
-            " Keep this page open until the others have opened the link. Later, too, changes reach "
-            f"them only while most of you have the {noun} open.",
-            class_="together",
-            data_testid="together",
-        )
+        allows = h.p(f"Anyone with this link can read and change the {noun}.")
+        text = "Keep this page open: you must be there together."
+        together = h.p(text, class_="together", data_testid="together")
         return allows, not (status.keepers or process_text(status, noun)) and together
 
     def _link(self, error: str) -> h.Child:
-        url, code = self._urls[self._access], self._codes.get(self._access)
+        url, can_share = self._urls[self._access], hasattr(self._document.window.navigator, "share")
         is_local = _LOCAL.match(urlsplit(url).netloc) is not None
         return (
-            is_local and h.p("Only this computer can open it, because the site runs here."),
-            line("invite-error", error, "problem", "status"),
             h.div(
                 h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
                 self._copy_button("copy-link", url, "copy primary", autofocus=True),
-                class_="copied",
+                can_share and button("Share…", "share", self._share, "primary"),
+                class_="copied link",
             ),
-            h.img(src=code, class_="code", alt="The link as a QR code", data_testid="code"),
+            is_local and h.p("It works only on this computer.", class_="quiet"),
+            line("invite-error", error, "problem", "status"),
         )
 
     def _process(self, status: Status) -> h.Child:

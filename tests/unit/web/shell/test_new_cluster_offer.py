@@ -5,12 +5,12 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Status
 from wraft.core.observability.status import PeerLogSummary
-from wraft.web.administration.lost_majority import (
+from wraft.web.html import nodes
+from wraft.web.shell.dialogs.recovery import (
     describe_offer,
     member_logs,
     new_cluster_question,
 )
-from wraft.web.html import nodes
 from wraft.web.testing import _text
 
 

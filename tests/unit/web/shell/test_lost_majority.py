@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core import Status
-from wraft.web.administration.lost_majority import (
+from wraft.web.shell.dialogs.recovery import (
     ASK_AFTER,
     OFFER_AFTER,
     SURVEY_INTERVAL,

@@ -1,15 +1,17 @@
-"""Earlier states of this device: those discarded because of another device, and daily versions.
+"""Every copy of the data besides the journal: files, daily versions, old links, versions set aside.
+
+Each is a text in the format of `storage.data_file`, so the same code saves it, opens it as a new
+cluster, and adds what only it has.
 
 Only the user can delete or replace a discarded state; no message can. Code that is about to discard
-a state must call `OldVersions.keep`, and continue only if that succeeds. Daily versions are best
+a state must call `Copies.keep`, and continue only if that succeeds. Daily versions are best
 effort: they expire, and are evicted when anything else needs the space. A discarded state becomes
 one of them once the current state has everything in it.
-
-Each version is kept in local storage, in the format of `storage.data_file`.
 """
 
 from __future__ import annotations
 
+import secrets
 import time
 import zlib
 from collections.abc import Callable, Iterable
@@ -20,15 +22,23 @@ from itertools import count
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
-from wraft.core import RaftError, StorageError, StorageFull, Superseded
-from wraft.storage.localstorage import QUOTA, keys_under, usage
+from wraft.core import RaftError, StorageError, StorageFull, Superseded, prepare_bootstrap
+from wraft.storage.localstorage import QUOTA, Area, keys_under, usage
+from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import new_key
 from wraft.web import html as h
 from wraft.web.identity import make_owner
-from wraft.web.notices.saving import has_data
 from wraft.web.page.messages import Question, button, dialog, error_text
 from wraft.web.page.urls import format_fragment
-from wraft.web.storage.cluster_store import DAILY_VERSIONS, OLD_VERSIONS, ClusterStore
+from wraft.web.shell.bar import Actions, banners_view
+from wraft.web.shell.screen import set_aside_banner
+from wraft.web.storage.cluster_store import (
+    DAILY_VERSIONS,
+    OLD_VERSIONS,
+    ClusterStore,
+    delete_cluster,
+    has_data,
+)
 from wraft.web.storage.data_file import BadFile, decode_file, encode_file
 
 if TYPE_CHECKING:
@@ -56,21 +66,6 @@ MissingItems = Callable[[Any, Any], Iterable[tuple[str, Any]]]
 
 Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 
-_MESSAGES: Final[dict[str, str]] = {
-    "replaced": "This device kept its earlier version, which may have changes that are missing.",
-    "forked": (
-        "This {noun} also continues under another link, with changes that are missing here. Add "
-        "them only if everybody who has this link may see them."
-    ),
-    "corrupt": "This device had another version of this {noun} than the others. You can save it.",
-    "cloned": (
-        "A copy of this device was used in another place, so it has joined again. It still has its "
-        "earlier version of this {noun}."
-    ),
-    "unreadable": "This device still has the last version of this {noun} that it could read.",
-}
-_NO_SPACE: Final = "This browser has no space to keep this version aside. Save it as a file."
-
 
 class _Version(NamedTuple):
     reason: str
@@ -78,27 +73,45 @@ class _Version(NamedTuple):
     item: str = ""  # in local storage; "" if it did not fit
 
 
-class DailyVersions:
-    """The state as this device had it when it first ran on each day, compressed."""
+async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
+    """Store a new cluster that starts with a copy, and make the user its owner.
 
-    def __init__(self, store: ClusterStore, make_state: Callable[[], Any]) -> None:
-        self._store = store
-        self._make_state = make_state
+    :raises BadFile, StorageError: nothing is left of the cluster then
+    """
+    contents = decode_file(text, new.app, empty)
+    member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
+    try:
+        await prepare_bootstrap(new.open(member), member, contents)
+    except StorageError:
+        await delete_cluster(new.area, new.browser, new.app, new.name)
+        raise
+    make_owner(new)
+
+
+class DailyVersions:
+    """Compressed copies that expire. A member saves one when it first runs on each day.
+
+    :param names: returns the name of the cluster, followed by those of its earlier links
+    """
+
+    def __init__(self, area: Area, app: str, names: Callable[[], list[str]]) -> None:
+        self._area = area
+        self._app = app
+        self._prefixes = lambda: [DAILY_VERSIONS.format(app=app, name=one) for one in names()]
         self._next_check = 0.0
 
     def items(self) -> list[str]:
-        """Return their keys in local storage, newest first, including those of earlier links."""
-        stores = (self._store, *self._store.earlier())
-        found = (keys_under(one.area, one.item_key(DAILY_VERSIONS)) for one in stores)
-        return sorted((item for items in found for item in items), key=_saved_at, reverse=True)
+        """Return their keys in local storage, newest first."""
+        found = (item for prefix in self._prefixes() for item in keys_under(self._area, prefix))
+        return sorted(found, key=_saved_at, reverse=True)
 
     def read(self, item: str) -> str:
         """Return the text of a version's file; "" if it is gone or damaged."""
         with suppress(ValueError, zlib.error):
-            return zlib.decompress(str(self._store.area.getItem(item)).encode("latin-1")).decode()
+            return zlib.decompress(str(self._area.getItem(item)).encode("latin-1")).decode()
         return ""
 
-    def poll(self, contents: Contents, status: Status) -> None:
+    def poll(self, contents: Contents, status: Status, make_state: Callable[[], Any]) -> None:
         """Save today's version if there is none. Call this at startup and periodically."""
         if (now := time.time()) < self._next_check or not has_data(status) or status.state_error:
             return
@@ -107,31 +120,31 @@ class DailyVersions:
         is_due = all(_day(_saved_at(item)) != _day(now) for item in items)
         if is_due and status.quota.state_bytes < QUOTA:  # A larger one is not worth compressing.
             with suppress(Exception):  # The app's code may raise, and the browser may refuse.
-                self._save(contents, now, latest=next(iter(items), ""))
-        self._trim(now)
+                if not _is_empty(contents, make_state()):
+                    text = encode_file(self._app, contents)
+                    self.add(text)
+                    self.remove(one for one in items[:1] if self.read(one) == text)
+        self.trim()
 
-    def _save(self, contents: Contents, now: float, latest: str) -> None:
-        store, text = self._store, encode_file(self._store.app, contents)
-        if not _is_empty(contents, self._make_state()):
-            self.add(text, now)
-            if text == self.read(latest):
-                store.area.removeItem(latest)
+    def add(self, text: str) -> None:
+        """Store a copy as the newest version. Raises the browser's refusal."""
+        prefix, packed = self._prefixes()[0], zlib.compress(text.encode()).decode("latin-1")
+        items = (f"{prefix}{second}" for second in count(round(time.time())))
+        self._area.setItem(next(one for one in items if not self._area.getItem(one)), packed)
 
-    def add(self, text: str, now: float) -> None:
-        """Store the text of a file as a version. Raises the browser's refusal."""
-        store, packed = self._store, zlib.compress(text.encode()).decode("latin-1")
-        items = (f"{store.item_key(DAILY_VERSIONS)}{second}" for second in count(round(now)))
-        store.area.setItem(next(one for one in items if not store.area.getItem(one)), packed)
+    def remove(self, items: Iterable[str]) -> None:
+        for item in items:
+            self._area.removeItem(item)
 
-    def _trim(self, now: float) -> None:
+    def trim(self) -> None:
         """Remove the versions of all clusters that have expired, and the oldest that do not fit."""
-        area, prefix = self._store.area, DAILY_VERSIONS.partition("{")[0]
+        area, prefix = self._area, DAILY_VERSIONS.partition("{")[0]
         if not (items := keys_under(area, prefix)):
             return
         space = min(MAX_DAILY_UNITS, QUOTA // 2 - usage(area, "") + usage(area, prefix))
         for item in sorted(items, key=_saved_at, reverse=True):
             size = len(item) + len(str(area.getItem(item)))
-            if size <= space and now - _saved_at(item) <= MAX_DAYS * 24 * 3600:
+            if size <= space and time.time() - _saved_at(item) <= MAX_DAYS * 24 * 3600:
                 space -= size
             else:
                 area.removeItem(item)
@@ -150,21 +163,23 @@ def _saved_at(item: str) -> int:
     return int(item.rpartition("/")[2])
 
 
-class OldVersions:
-    """A banner for the oldest discarded state, and a dialog for the daily versions."""
+class Copies:
+    """The copies of one cluster in this browser, and what the user can do with them."""
 
     def __init__(
         self, document: Document, store: ClusterStore, make_state: Callable[[], Any]
     ) -> None:
         self._make_state = make_state
         self._document = document
-        self._store = store
+        self.store = store
         self._prefix = store.item_key(OLD_VERSIONS)
         self._unstored: _Version | None = None
         """The latest one that `keep` has refused."""
         self._waived = ""
         """The reason of that one, if the user has deleted it."""
-        self.daily = DailyVersions(store, make_state)
+        self.daily = DailyVersions(
+            store.area, store.app, lambda: [one.name for one in (store, *store.earlier())]
+        )
         self._listed: list[str] | None = None
         """The daily versions in the dialog, while it is open."""
         self._add: Callable[[str], None] | None = None
@@ -202,7 +217,7 @@ class OldVersions:
 
     def poll(self, contents: Contents, status: Status) -> None:
         """Save today's version, and retire the discarded states that have nothing more to add."""
-        self.daily.poll(contents, status)
+        self.daily.poll(contents, status, self._make_state)
         is_current = status.leader and has_data(status) and not (status.error or status.state_error)
         if not is_current or status.applied_index <= self._compared_at:
             return
@@ -210,7 +225,7 @@ class OldVersions:
         self._compared_at = status.applied_index if versions and self._missing else inf
         for version in versions:
             with suppress(Exception):  # The app's code may raise.
-                old = decode_file(version.text, self._store.app, self._make_state()).state
+                old = self._state_in(version.text)
                 if self._missing and not list(self._missing(contents.state, old)):
                     self._retire(version.text)
         self.draw()
@@ -219,8 +234,8 @@ class OldVersions:
         for version in self._stored():
             if version.text == file:
                 with suppress(Exception):  # Without space for the copy, the version stays.
-                    self.daily.add(file, time.time())
-                    self._store.area.removeItem(version.item)
+                    self.daily.add(file)
+                    self.store.area.removeItem(version.item)
         self.draw()
 
     async def adopt(self, old: ClusterStore, closer: str | None) -> bool:
@@ -251,14 +266,36 @@ class OldVersions:
             raise StorageFull("this browser has no space for it")
 
     def _stored(self) -> list[_Version]:
-        area = self._store.area
+        area = self.store.area
         return [
             _Version(item.rpartition("/")[2], str(area.getItem(item)), item)
             for item in sorted(keys_under(area, self._prefix))
         ]
 
-    def _versions(self) -> list[_Version]:
-        return self._stored() + ([self._unstored] if self._unstored else [])
+    def _state_in(self, text: str) -> Any:
+        return decode_file(text, self.store.app, self._make_state()).state
+
+    def save_file(self, read: Callable[[], Contents], *, may_be_wrong: bool) -> None:
+        """Download a state. Warn first if it may be wrong, as people rely on it as their backup."""
+        document = self._document
+
+        def save() -> None:
+            try:
+                text = encode_file(self.store.app, read(), self.store.kind)
+            except Exception as error:  # noqa: BLE001  (the app's code)
+                document.messages.show(f"The file could not be made: {error_text(error)}.")
+            else:
+                document.download(text)
+
+        if may_be_wrong:
+            lines = (
+                f"This page cannot read the whole {document.settings.noun} correctly.",
+                "Items in the file may be missing or wrong. Keep your earlier files.",
+            )
+            question = Question("Save an incomplete file?", lines, "Save it anyway", "Cancel")
+            document.dialog.ask(question, save)
+        else:
+            save()
 
     def keep(self, read: Callable[[], Contents], reason: Reason) -> bool:
         """Store a state next to the earlier ones, and return whether it may now be discarded.
@@ -268,12 +305,14 @@ class OldVersions:
         """
         try:
             contents = read()
-            text = encode_file(self._store.app, contents, self._store.kind)
+            text = encode_file(self.store.app, contents, self.store.kind)
             is_empty = _is_empty(contents, self._make_state())
         except Exception:  # noqa: BLE001  (the app's code)
             return False
         self._compared_at = inf  # The current state is the one that is about to be discarded.
         is_safe = is_empty or self._store_version(text, reason)
+        if is_safe and reason in {"corrupt", "unreadable"}:  # `clear_member` flushes the others.
+            self._document.spawn(self.store.flush())
         if self._waived == reason:
             is_safe, self._waived = True, ""
         self._unstored = None if is_safe else _Version(reason, text)
@@ -287,7 +326,7 @@ class OldVersions:
         if len(stored) < MAX_VERSIONS:
             last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
             with suppress(Exception):  # JsException exists only inside Pyodide.
-                self._store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
+                self.store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
                 return True
         return False
 
@@ -296,31 +335,19 @@ class OldVersions:
         self._document.show("old-version", lambda: (self._banner(), self._dialog()))
 
     def _banner(self) -> h.Child:
-        if not (versions := self._versions()):
+        versions = self._stored() + ([self._unstored] if self._unstored else [])
+        if not versions:
             return None
-        first, more = versions[0], len(versions) - 1
-        message = _MESSAGES[first.reason] if first.item else _NO_SPACE
-        if more:
-            message += f" It has {more} more: delete this one to see the next."
-        text = message.format(noun=self._document.settings.noun)
-        actions = h.span(
-            self._add
-            and button("Add what is missing…", "add-old-version", partial(self._add, first.text)),
-            button(
-                "Save as a file", "save-old-version", lambda: self._document.download(first.text)
-            ),
-            button(
-                "Delete that version…", "delete-old-version", partial(self._ask_to_delete, first)
-            ),
-            class_="actions",
-        )
-        return h.section(
-            h.span(text, data_testid="old-version-text"),
-            actions,
-            class_="banner asks",
-            aria_label="Old version",
-            data_testid="old-version",
-        )
+        first, noun = versions[0], self._document.settings.noun
+        actions: Actions = {
+            "save-old-version": lambda: self._document.download(first.text),
+            "delete-old-version": partial(self._ask_to_delete, first),
+        }
+        if self._add:
+            actions["add-old-version"] = partial(self._add, first.text)
+        reason = first.reason if first.item else "unstored"
+        banner = set_aside_banner(reason, noun, more=len(versions) - 1, can_add=bool(self._add))
+        return banners_view("Old version", [banner], actions)
 
     def open_dialog(self) -> None:
         """List the daily versions."""
@@ -374,13 +401,12 @@ class OldVersions:
         document.dialog.ask(question, lambda: document.spawn(self._restore(file)))
 
     async def _restore(self, file: str) -> None:
-        new = self._store.with_key(new_key(self._store.durability, self._store.kind))
+        new = self.store.with_key(new_key(self.store.durability, self.store.kind))
         try:
-            await new.create(decode_file(file, new.app, self._make_state()))
+            await open_copy(file, new, self._make_state())
         except (BadFile, StorageError) as error:
             self._document.messages.show(f"This version was not restored: {error_text(error)}.")
         else:
-            make_owner(new)
             self._document.window.location.hash = format_fragment(new.key, "/")
 
     def _ask_to_add(self, file: str, room: FullRoom[Any], missing: MissingItems) -> None:
@@ -389,7 +415,7 @@ class OldVersions:
             self._document.messages.show("Wait until this device has joined again.", "note")
             return
         try:
-            old = decode_file(file, self._store.app, self._make_state()).state
+            old = self._state_in(file)
         except BadFile as error:
             self._document.messages.show(str(error))
             return
@@ -420,7 +446,7 @@ class OldVersions:
     def _ask_to_delete(self, version: _Version) -> None:
         def delete() -> None:
             if version.item:
-                self._store.area.removeItem(version.item)
+                self.store.area.removeItem(version.item)
             else:
                 self._unstored, self._waived = None, version.reason
             self.draw()

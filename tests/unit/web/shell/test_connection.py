@@ -4,14 +4,15 @@ import re
 
 import pytest
 
+from tests.unit.statuses import make_status
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.transport.webrtc import IntroducerRejected, PeerJoined, PeerLeft, TransportEvent
-from wraft.web.notices.connection import (
+from wraft.web.shell.network import (
     INCOMPATIBLE,
     UNREACHABLE,
     ConnectionFailures,
-    VersionNotices,
     event_notice,
+    incompatible_notices,
 )
 
 
@@ -62,8 +63,7 @@ def test_an_incompatible_link_is_reported_with_what_to_do() -> None:
 
 
 def test_an_incompatible_peer_is_reported_once_until_it_understands_us() -> None:
-    notices = VersionNotices()
-    assert len(notices.update({"b": "x"})) == 1
-    assert len(notices.update({"b": "x", "c": "y"})) == 1
-    assert notices.update({}) == []
-    assert len(notices.update({"b": "x"})) == 1
+    one, two = (make_status(incompatible=dict.fromkeys(peers, "x")) for peers in ("b", "bc"))
+    for before, now in (None, one), (one, two), (make_status(), one):
+        assert incompatible_notices(before, now) == [INCOMPATIBLE]
+    assert incompatible_notices(two, one) == []

@@ -31,16 +31,17 @@ from wraft.core.types import CLOSED
 from wraft.storage.localstorage import lock_member
 from wraft.transport.common.cluster_key import Kind, kind_of, new_key
 from wraft.web import html as h
-from wraft.web.administration.lost_majority import is_member, needs_new_cluster
-from wraft.web.page.messages import KIND_NAMES, banner, button, dialog, error_text, line
+from wraft.web.page.messages import KIND_NAMES, button, dialog, error_text, line
+from wraft.web.shell.dialogs.recovery import is_member, needs_new_cluster
 from wraft.web.storage.cluster_store import LINK_NOTES, PendingChangeStore
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.transport.keeper import KeeperTransport
-    from wraft.web.app import FullRoom
     from wraft.web.document import Document
     from wraft.web.presence import PeopleBar
+    from wraft.web.shell.copies import Copies
+    from wraft.web.shell.network import Network
+    from wraft.web.shell.screen import Replacement
     from wraft.web.storage.cluster_store import ClusterStore
 
 EARLIER: Final = "link/earlier"
@@ -83,53 +84,39 @@ class _Notes(Struct):
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
 
 
-def offer_new_link(store: ClusterStore) -> None:
-    """Offer a new link until the user answers, even across reloads."""
-    notes = store.load(LINK_NOTES, _Notes)
-    notes.offers = True
-    store.save(LINK_NOTES, notes)
-
-
 class NewLink:
-    """The dialog, banners and steps of making a new link, for one running member.
+    """The dialog and steps of making a new link, for one running member.
 
-    :param keepers: this member's keeper transport; None if the site has no keepers
-    :param keepers_of: creates a transport to the same keepers for another cluster key
     :param restart: stops the member, awaits its argument, and restarts with the newest link
-    :param adopt: see `OldVersions.adopt`
     """
 
     def __init__(
         self,
         document: Document,
-        store: ClusterStore,
         node: Node[Any],
-        room: FullRoom[Any],
-        *,
         presence: PeopleBar,
-        keepers: KeeperTransport | None,
-        keepers_of: Callable[[str], KeeperTransport],
+        *,
+        network: Network,
+        copies: Copies,
         restart: Callable[[Callable[[], Awaitable[None]]], None],
-        adopt: Callable[[ClusterStore, str | None], Awaitable[bool]],
     ) -> None:
         self._document = document
-        self._store = store
+        self._store = store = copies.store
         self._node = node
-        self._room = room
         self._presence = presence
-        self._keepers = keepers
-        self._keepers_of = keepers_of
+        self._keepers = network.keepers
+        self._keepers_of = network.keepers_of
         self._restart = restart
-        self._adopt = adopt
+        self._copies = copies
         self._notes = store.load(LINK_NOTES, _Notes)
         if self._notes.adopted_by:
             self._note(adopted_by=set())
         self._tasks: dict[str, asyncio.Task[None]] = {}
-        self._initiator: str | None = None
+        self.initiator: str | None = None
         """The member that has closed this cluster."""
         self._moved_to = store.moved_to
         self._earlier = b""
-        self._left_behind: list[ClusterStore] = []
+        self.left_behind: list[ClusterStore] = []
         """Earlier clusters and forks in which this device has pending changes."""
         self._next_attempt = 0.0
         self._kind = store.kind
@@ -153,7 +140,7 @@ class NewLink:
     @property
     def _is_moving(self) -> bool:
         """Whether this device has closed the cluster, and has yet to open the new one."""
-        return self._initiator == self._notes.closed_as and bool(self._notes.next_key)
+        return self.initiator == self._notes.closed_as and bool(self._notes.next_key)
 
     @property
     def is_changing_kind(self) -> bool:
@@ -167,21 +154,13 @@ class NewLink:
 
     # --- what the user sees -----------------------------------------------------------------------
 
-    def notice(self, status: Status) -> str:
-        """Say that this link was replaced, and what to do; "" if it was not."""
-        noun = self._document.settings.noun
+    def replacement(self, status: Status) -> Replacement | None:
+        """Return how this link was replaced; None if it was not."""
         if self._moved_to:
-            return f"This is the old link. The {noun} continues under a new one."
+            return "moved"
         if self._is_moving:
-            return "Moving to a new link…"
-        if self._initiator is None and not self._others_say_closed(status):
-            return ""
-        name = self._presence.names.get(self._initiator or "") or "Somebody"
-        has_pending = any(change.error is None for change in self._room.changes)
-        return (
-            f"{name} made a new link for this {noun}. This one shows nothing newer. Ask for the "
-            "new link." + (" Open it in this browser to add your pending changes." * has_pending)
-        )
+            return "moving"
+        return "closed" if self.initiator is not None or self._others_say_closed(status) else None
 
     def _others_say_closed(self, status: Status) -> bool:
         """Whether a keeper or device claims a closure. This counts only without a leader."""
@@ -192,37 +171,10 @@ class NewLink:
             any(keeper.is_closed for keeper in keepers) or any(log.closed for log in logs)
         )
 
-    def can_make(self, status: Status) -> bool:
-        """Whether this device may replace the link."""
-        return status.error is None and not self.notice(status)
-
-    def banners(self, status: Status, *, has_app: bool) -> h.Child:
-        """Return what the bar says about the link."""
-        if notice := self.notice(status):
-            can_open = bool(self._moved_to) or self._is_moving
-            open_ = button("Open the new link", "open-new-link", self._open, "plain primary")
-            text = h.span(notice, role="status", data_testid="old-link")
-            is_shown = has_app and not self.is_changing_kind
-            return is_shown and banner("replaced", text, can_open and open_)
-        left_behind = bool(self._left_behind) and banner(
-            "left-behind",
-            "This device has changes that it made under another link. The others lack them.",
-            button("Add them", "add-left-behind", lambda: self._start("add", self._on_add)),
-        )
-        offer = (
-            self._notes.offers
-            and self._room.is_owner
-            and banner(
-                "link-offer",
-                "A removed device still has the link, so it can join again.",
-                h.span(
-                    button("Make a new link…", "offered-new-link", self.open_dialog),
-                    button("Keep this link", "decline-link", lambda: self._note(offers=False)),
-                    class_="actions",
-                ),
-            )
-        )
-        return status.error is None and (left_behind, offer)
+    @property
+    def is_offered(self) -> bool:
+        """Whether the user has removed a device, and has yet to decide about a new link."""
+        return self._notes.offers
 
     def dialog(self) -> h.Element:
         """Return the dialog that asks whether to make a new link."""
@@ -253,11 +205,12 @@ class NewLink:
         )
         return dialog("new-link", content, self._close_dialog)
 
-    def offer(self) -> None:
-        """Call this when the user has removed a device."""
-        self._note(offers=True)
+    def offer(self, *, offers: bool = True) -> None:
+        """Offer a new link until the user answers, even across reloads, or withdraw the offer."""
+        self._note(offers=offers)
 
-    def _open(self) -> None:
+    def open(self) -> None:
+        """Continue under the new link that this device has."""
         if self._moved_to:
             self._restart(lambda: self._hand_over(self._store.with_key(self._moved_to)))
         elif self._is_moving:
@@ -351,8 +304,8 @@ class NewLink:
         if not (self._notes.was_shared or all(map(is_keeper, known - {status.node_id}))):
             self._note(was_shared=True)
         metadata = self._node.admin.metadata
-        if status.closed and self._initiator is None and not self._moved_to:
-            self._initiator = metadata[CLOSED].decode("latin-1")
+        if status.closed and self.initiator is None and not self._moved_to:
+            self.initiator = metadata[CLOSED].decode("latin-1")
             self._close_dialog()
             self._document.messages.dismiss(_MADE)
             if self._is_moving:
@@ -362,7 +315,7 @@ class NewLink:
             self.note_predecessors(metadata)
             related = self._related()
             self._presence.identity.inherit(related)
-            self._left_behind = [one for one in related if self._queue_of(one).items()]
+            self.left_behind = [one for one in related if self._queue_of(one).items()]
             self._start("adopt", lambda: self._adopt_all(related))
 
     def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
@@ -390,7 +343,7 @@ class NewLink:
                 lock = await lock_member(old.app, old.name, old.name)
                 try:
                     await old.recover()
-                    if await self._adopt(old, earlier.get(old.name)):
+                    if await self._copies.adopt(old, earlier.get(old.name)):
                         notes.adopted_by.add(name)
                         old.save(LINK_NOTES, notes)
                 finally:
@@ -438,9 +391,13 @@ class NewLink:
             with suppress(RaftError):  # Try step 4 before the page says "Only on our devices".
                 await self._keepers.close_room(_CLOSE_TIMEOUT)
 
+    def add_left_behind(self) -> None:
+        """Take over the pending changes of `left_behind`."""
+        self._start("add", self._on_add)
+
     async def _on_add(self) -> None:
         try:
-            for old in self._left_behind:
+            for old in self.left_behind:
                 (await lock_member(old.app, old.name, old.name)).release()
         except StorageInUse:
             self._document.messages.show("Close the tab that shows the old link, then try again.")
@@ -448,7 +405,7 @@ class NewLink:
             self._restart(self._take_left_behind)
 
     async def _take_left_behind(self) -> None:
-        for old in self._left_behind:
+        for old in self.left_behind:
             await self._move_changes(old, self._store, locked=old)
             if old.name in self._notes.earlier:  # A fork stays usable, as the group may choose it.
                 old.move_to(self._store, time.time())

@@ -1,4 +1,4 @@
-"""The administration panel: what it shows, and what clicks do."""
+"""The menu and its banners: what it shows, and what clicks do."""
 
 from __future__ import annotations
 
@@ -13,14 +13,12 @@ from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Status
 from wraft.core.observability.status import PeerStatus
-from wraft.web.administration.lost_majority import ASK_AFTER, OFFER_AFTER
-from wraft.web.administration.panel import (
-    STORAGE_INTERVAL,
-    AdministrationPanel,
-    AfterStop,
-)
 from wraft.web.html import Child
 from wraft.web.page.messages import BRIEF
+from wraft.web.shell.bar import banners_view
+from wraft.web.shell.dialogs.menu import STORAGE_INTERVAL, AfterStop, Menu
+from wraft.web.shell.dialogs.recovery import ASK_AFTER, OFFER_AFTER
+from wraft.web.shell.screen import Facts, decide
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
 
@@ -56,7 +54,7 @@ class Window:
         self.page = page
         self.restarts: list[AfterStop] = []
         self.measure = Mock(return_value=local_space)
-        self.panel = AdministrationPanel(
+        self.panel = Menu(
             page,
             cast("Any", self.node),
             restart=self.restarts.append,
@@ -70,11 +68,16 @@ class Window:
 
     def _view(self) -> Child:
         panel, status = self.panel, self.node.current
-        return panel.banners(status), panel.view(status, (), ()), panel.toggle()
+        facts = Facts(
+            status, "list", should_recover=panel.majority.asks, local_space=panel.local_space
+        )
+        banners = banners_view("Notices", decide(facts).banners, panel.actions)
+        return banners, panel.view(status, (), ()), panel.toggle()
 
     async def wait(self, seconds: float) -> None:
         for _ in range(int(seconds * 2)):
             self.panel.poll(self.node.current)
+            self.page.redraw()
             await anyio.sleep(0.5)
 
 

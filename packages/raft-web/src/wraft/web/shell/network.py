@@ -1,4 +1,4 @@
-"""Tells the user which step of connecting to other devices fails, and reports transport events.
+"""A member's transports, and which step of connecting to other devices fails.
 
 A device finds the others through the introducer, which pages call "the meeting server", and
 connects to them directly or through a relay.
@@ -6,8 +6,8 @@ connects to them directly or through a relay.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import Final
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Final
 
 from wraft.core import is_keeper
 from wraft.transport.common import (
@@ -16,6 +16,13 @@ from wraft.transport.common import (
     PeerConnected,
 )
 from wraft.transport.webrtc import IntroducerRejected, NotAuthenticated, PeerLeft, TransportEvent
+from wraft.web.page.urls import introducer_urls
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+    from wraft.transport.keeper import KeeperTransport
+    from wraft.transport.webrtc.browser.transport import BrowserTransport
+    from wraft.web.document import Document
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 
@@ -39,6 +46,55 @@ OLD_COPY: Final = (
     "The copy on the server does not match this device's. Perhaps it was restored from a backup. "
     "Check that the newest changes of the others are here."
 )
+
+
+class Network:
+    """The transports for one cluster key. `MemberRunner` describes the arguments."""
+
+    def __init__(
+        self,
+        document: Document,
+        key: str,
+        connect: Callable[..., BrowserTransport],
+        connect_keepers: Callable[..., KeeperTransport],
+    ) -> None:
+        self._document = document
+        self._connect_keepers = connect_keepers
+        self._failures = ConnectionFailures()
+        urls = introducer_urls(document.settings.introducer, document.address)
+        self.direct = connect(urls, key, on_event=self._on_event)
+        self.keepers: KeeperTransport | None = None
+        if document.settings.keepers:  # For a devices-only cluster, they only relay.
+            self.keepers = self.keepers_of(key, on_event=lambda _: document.redraw())
+
+    def keepers_of(self, key: str, **options: object) -> KeeperTransport:
+        """Create a transport to the site's keepers for any cluster key."""
+        urls = introducer_urls(self._document.settings.keepers, self._document.address)
+        return self._connect_keepers(key, urls, **options)
+
+    def introducer_state(self) -> str:
+        """Without WebRTC, devices meet at the keepers instead."""
+        if self._document.has_webrtc() or self.keepers is None:
+            return str(self.direct.introducer_state)
+        if any(one.connected for one in self.keepers.keepers):
+            return "joined"
+        return "lost" if any(one.error for one in self.keepers.keepers) else "connecting"
+
+    def error(self, status: Status) -> str:
+        """Say why other devices cannot connect; "" if nothing fails."""
+        document = self._document
+        if not document.has_webrtc() and self.keepers is None:
+            is_sender = status.leader == status.node_id
+            return no_webrtc_notice(document.settings.noun, is_sender=is_sender)
+        self._failures.on_connected(status.connected)
+        introducer, offline = self.introducer_state(), document.is_offline()
+        return self._failures.describe(introducer, self.direct.error, offline=offline)
+
+    def _on_event(self, event: TransportEvent) -> None:
+        self._failures.on_event(event)
+        if warning := event_notice(event):
+            self._document.messages.show(warning)
+        self._document.redraw()
 
 
 class ConnectionFailures:
@@ -107,17 +163,10 @@ def event_notice(event: TransportEvent) -> str:
     return ""
 
 
-class VersionNotices:
-    """Reports each peer whose Raft messages this version does not understand, once."""
-
-    def __init__(self) -> None:
-        self._shown: dict[str, str] = {}
-
-    def update(self, incompatible: Mapping[str, str]) -> list[str]:
-        """The notices that are new in `Status.incompatible`."""
-        before, self._shown = self._shown, dict(incompatible)
-        return [
-            OLD_COPY if is_keeper(peer) else INCOMPATIBLE
-            for peer, message in incompatible.items()
-            if before.get(peer) != message
-        ]
+def incompatible_notices(before: Status | None, status: Status) -> list[str]:
+    """Report each peer whose Raft messages this version does not understand, once."""
+    return [
+        OLD_COPY if is_keeper(peer) else INCOMPATIBLE
+        for peer, message in status.incompatible.items()
+        if before is None or before.incompatible.get(peer) != message
+    ]

@@ -2,7 +2,7 @@
 
 Either there are too few of them, or none can apply an entry, which the new cluster then skips.
 
-The user is first told what may be lost. `shell.member_runner` then forces a new cluster from this
+The user is first told what may be lost. `shell.session` then forces a new cluster from this
 member's journal.
 """
 
@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from wraft.core import is_keeper
 from wraft.core.types import term_text
 from wraft.web import html as h
-from wraft.web.administration.membership import title_of
 from wraft.web.page.messages import Question
+from wraft.web.shell.dialogs.members import title_of
 
 if TYPE_CHECKING:
     from wraft.core import Status

@@ -1,32 +1,31 @@
-"""The menu panel and its banners: the user's administrative choices, and details for developers."""
+"""The menu: the user's administrative choices, and details for developers."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import Diverged, Removed
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.core.types import term_text
-from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.transport.common.cluster_key import Durability
 from wraft.web import html as h
-from wraft.web.administration.lost_majority import (
-    MajorityWatch,
-    describe_offer,
-    needs_new_cluster,
-    new_cluster_question,
-)
-from wraft.web.administration.membership import (
+from wraft.web.page.messages import Question, button, size_text
+from wraft.web.shell.bar import Actions
+from wraft.web.shell.dialogs.members import (
     MemberAction,
     change_member,
     member_list,
     member_question,
 )
-from wraft.web.page.messages import Question, banner, button, size_text
+from wraft.web.shell.dialogs.recovery import (
+    MajorityWatch,
+    describe_offer,
+    needs_new_cluster,
+    new_cluster_question,
+)
 from wraft.web.storage.storage_manager import StorageEstimate
 
 if TYPE_CHECKING:
@@ -39,27 +38,6 @@ if TYPE_CHECKING:
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""
 
-_REMOVED: Final = (
-    "This device was removed by another one. You can still read its copy, which gets no changes "
-    "any more. If it joins again, it keeps this copy aside: the others may lack some of its "
-    "changes."
-)
-_RESTORED: Final = (
-    "Somebody restored this {noun} from their device. Continue with that version? Your pending "
-    "changes are sent, and this device keeps its own version in case anything is missing."
-)
-_DIVERGED: Final = (
-    "The server has lost changes that this device has, and the others continued without them. "
-    "Continue with their version? This device keeps its own, so that you can add what is missing."
-)
-_SPLIT_KEPT: Final = (
-    "There are two versions of this {noun}, and the server has this one. Switch over the devices "
-    "that have the other. They can then add what is missing."
-)
-_SPLIT: Final = (
-    "There are two versions of this {noun}: some devices continued without the others. Decide "
-    "which one to keep, then switch over the devices that have the other."
-)
 _REJOIN: Final = Question(
     "Delete this device's copy?",
     (
@@ -94,11 +72,11 @@ class AfterStop(Enum):
     REJOIN = auto()  # clear its data, and join as a new member
 
 
-class AdministrationPanel:
+class Menu:
     """The panel of one running member.
 
     :param restart: stops the member, performs the given action, and restarts it
-    :param local_space: see `storage_warning`
+    :param local_space: measures `Facts.local_space`
     :param with_names: replaces member ids in a string with people's names
     :param keep_copy: saves this device's state as an old version, and returns whether it succeeded
     :param on_removed: called when the user has removed a device
@@ -117,6 +95,13 @@ class AdministrationPanel:
     ) -> None:
         self.is_open = False
         self.majority = MajorityWatch(node.admin.survey_logs)
+        self.actions: Actions = {
+            "rejoin": self.rejoin,
+            "copy-gone": self._ask_to_force,
+            "switch-version": self._ask_to_switch,
+            "stuck-options": self._show_offer,
+            "new-cluster-options": self._show_offer,
+        }
         self._document = document
         self._node = node
         self._restart = restart
@@ -126,7 +111,7 @@ class AdministrationPanel:
         self._on_removed = on_removed
         self._in_flight: MemberAction | None = None
         self._next_storage_check = 0.0
-        self._local_space: int | None = None
+        self.local_space: int | None = None
         self._offer_requests = 0
         """How often the user has asked to see the current offer of a new cluster."""
 
@@ -139,7 +124,7 @@ class AdministrationPanel:
         self.majority.update(status, now, would_fork=would_fork)
         if not self.majority.offers:
             self._offer_requests = 0
-        if self.is_open or offered or self.majority.offers:
+        if self.is_open or offered != self.majority.offers:
             self._document.redraw()
         if now >= self._next_storage_check:
             self._next_storage_check = now + STORAGE_INTERVAL
@@ -147,40 +132,10 @@ class AdministrationPanel:
 
     async def _check_storage(self) -> None:
         await self._document.storage_manager.refresh()
-        self._local_space = self._measure_local_space()
+        self.local_space = self._measure_local_space()
         self._document.redraw()
 
     # --- views ----------------------------------------------------------------------------------
-
-    def banners(self, status: Status) -> h.Child:
-        """Return the banners that ask for a decision, or warn of a full storage."""
-        document, lost = self._document, None
-        if self.majority.asks and status.stuck_entry:
-            options = button("Continue without it…", "stuck-options", self._show_offer)
-            lost = banner("stuck", "If reloading does not help, you can drop that change.", options)
-        elif self.majority.asks:
-            options = button(
-                "Are the others not coming back?", "new-cluster-options", self._show_offer
-            )
-            lost = banner("lost", None, options, kind="calm")
-        # A device that left the keepers' version would get it back from them.
-        is_kept = bool(status.keepers) and status.leader is not None
-        split = bool(status.other_clusters) and banner(
-            "split",
-            (_SPLIT_KEPT if is_kept else _SPLIT).format(noun=document.settings.noun),
-            not is_kept and button("Switch this device…", "switch-version", self._ask_to_switch),
-        )
-        removed = None
-        if status.removed_by_recovery or status.stopped_by(Diverged):
-            text = _RESTORED if status.removed_by_recovery else _DIVERGED
-            rejoin = button("Continue", "rejoin", self._rejoin, "plain primary")
-            removed = banner("restored", text.format(noun=document.settings.noun), rejoin)
-        elif status.stopped_by(Removed):
-            rejoin = button("Join again", "rejoin", self._rejoin)
-            removed = banner("removed", _REMOVED, rejoin, kind="halted")
-        warning = storage_warning(document.storage_manager.estimate, local_space=self._local_space)
-        full = warning and h.p(warning, class_="banner", data_testid="storage-warning")
-        return lost, split, removed, full
 
     def toggle(self) -> h.Element:
         """Return the button that opens and closes the panel."""
@@ -191,7 +146,7 @@ class AdministrationPanel:
         more = {"aria_expanded": self.is_open, "aria_controls": "raft-panel"}
         return button("Menu", "panel-toggle", toggle, "plain menu", **more)
 
-    def view(self, status: Status, entries: h.Child, facts: Sequence[Row]) -> h.Element:
+    def view(self, status: Status, entries: h.Child, facts: Iterable[Row]) -> h.Element:
         """Return the panel.
 
         :param entries: the menu's links and buttons
@@ -200,7 +155,10 @@ class AdministrationPanel:
         document, estimate = self._document, self._document.storage_manager.estimate
         keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_change)
-        rows = h.dl(row.view() for row in (*facts, *storage_rows(estimate)))
+        rows = h.dl(
+            (h.dt(label), h.dd(str(value), data_testid=name))
+            for name, label, value in (*facts, *_storage_rows(estimate))
+        )
         return h.div(
             self.majority.offers and self._offer(status),
             h.div(entries, estimate.persisted is False and keep, class_="entries"),
@@ -220,7 +178,7 @@ class AdministrationPanel:
         is_stuck, is_requested = status.stuck_entry > 0, self._offer_requests > 0
         title = "If a change blocks all others" if is_stuck else "If the others never return"
         force = button(
-            "Continue with this device's copy", "force-new-cluster", self.ask_to_force, "danger"
+            "Continue with this device's copy", "force-new-cluster", self._ask_to_force, "danger"
         )
         return h.details(
             h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
@@ -238,7 +196,7 @@ class AdministrationPanel:
         self.is_open = True
         self._offer_requests += 1
 
-    def _rejoin(self) -> None:
+    def rejoin(self) -> None:
         """Join as a new member, asking first if this device's copy cannot be preserved."""
         if self._keep_copy():
             self._restart(AfterStop.REJOIN)
@@ -251,9 +209,9 @@ class AdministrationPanel:
         self._document.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
 
     def _ask_to_switch(self) -> None:
-        self._ask(_switch_question(self._node.status()), self._rejoin)
+        self._ask(_switch_question(self._node.status()), self.rejoin)
 
-    def ask_to_force(self) -> None:
+    def _ask_to_force(self) -> None:
         """Ask whether to force a new cluster with this device's data."""
         self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
 
@@ -309,110 +267,54 @@ _DURABILITY: Final = {
 }
 
 
-class Row(NamedTuple):
-    """One row of the panel. `name` is its `data-testid`."""
-
-    name: str
-    label: str
-    value: str
-
-    def view(self) -> h.Child:
-        """Render the row for a `dl`."""
-        return h.dt(self.label), h.dd(self.value, data_testid=self.name)
-
-
-def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> list[Row]:
-    """The rows of the panel in their order."""
-    used, quota = internals.storage_used, internals.storage_quota
-    return [
-        Row("fault-tolerance", "Cluster", describe_fault_tolerance(status).message),
-        Row("node-id", "This member", status.node_id),
-        Row("role", "Role", str(status.role).replace("_", "-")),
-        Row("leader", "Leader", status.leader or "none"),
-        Row("term", "Term", term_text(status.term)),
-        Row("voted-for", "Voted for", status.voted_for or "none"),
-        Row("last-log-index", "Last log entry", str(status.last_log_index)),
-        Row("last-log-term", "Term of that entry", term_text(status.last_log_term)),
-        Row("durable-index", "Stored up to", str(status.durable_index)),
-        Row("commit-index", "Committed up to", str(status.commit_index)),
-        Row("applied-index", "Applied up to", str(status.applied_index)),
-        Row("snapshot-index", "Compacted up to", str(status.snapshot_index)),
-        Row("durability", "Stored", _DURABILITY[Durability(internals.durability)]),
-        Row(
-            "storage-used",
-            "Storage used",
-            size_text(used) + (f" of {size_text(quota)}" if quota else ""),
-        ),
-        *_introducer_rows(str(transport.introducer_state), transport.introducers),
-    ]
-
-
-def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> list[Row]:
-    """Say whether this member can find others. If it has several introducers, also list them."""
-    text = _INTRODUCER.get(best, best)
-    if len(introducers) < 2:
-        error = introducers[0].error if introducers and best == "refused" else None
-        return [Row("introducer-state", "Introducer", f"{text}: {error}" if error else text)]
-    if best == "joined":
-        text += " (one is enough)"
-    rows = [Row("introducer-state", "Introducer", text)]
-    for number, one in enumerate(introducers, 1):
-        rows.append(Row(f"introducer-{number}", f"Introducer {number}", _describe(one)))
-    return rows
-
-
-def _describe(introducer: IntroducerStatus) -> str:
-    """Return an introducer's address without the scheme, and its status."""
-    state = "cannot be reached" if introducer.state == "lost" else _INTRODUCER[introducer.state]
-    reason = f": {introducer.error}" if introducer.state == "refused" else ""
-    return f"{introducer.address.partition('://')[2]}: {state}{reason}"
-
-
-# --- the space that is left -----------------------------------------------------------------------
-
-_LOW: Final = 100 * 1024 * 1024
-"""Bytes. With less than this, or than a tenth of the quota, the user is warned."""
-
 _PERSISTED: Final = {
     True: "only by you: the browser promised to keep it",
     False: "by the browser, when its disk is full",
     None: "this browser does not say",
 }
 
-_ADVICE: Final = (
-    "When it is full, this device saves no more changes. Delete what you do not need here, or free "
-    "space in this browser."
-)
+Row = tuple[str, str, object]
+"""A `data-testid`, a label and a value."""
 
 
-def storage_rows(estimate: StorageEstimate) -> list[Row]:
-    """The rows of the status panel."""
+def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
+    """Yield the details for developers."""
+    used, quota = size_text(internals.storage_used), internals.storage_quota
+    yield "fault-tolerance", "Cluster", describe_fault_tolerance(status).message
+    yield "node-id", "This member", status.node_id
+    yield "role", "Role", str(status.role).replace("_", "-")
+    yield "leader", "Leader", status.leader or "none"
+    yield "term", "Term", term_text(status.term)
+    yield "voted-for", "Voted for", status.voted_for or "none"
+    yield "last-log-index", "Last log entry", status.last_log_index
+    yield "last-log-term", "Term of that entry", term_text(status.last_log_term)
+    yield "durable-index", "Stored up to", status.durable_index
+    yield "commit-index", "Committed up to", status.commit_index
+    yield "applied-index", "Applied up to", status.applied_index
+    yield "snapshot-index", "Compacted up to", status.snapshot_index
+    yield "durability", "Stored", _DURABILITY[Durability(internals.durability)]
+    yield "storage-used", "Storage used", f"{used} of {size_text(quota)}" if quota else used
+    yield from _introducer_rows(str(transport.introducer_state), transport.introducers)
+
+
+def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iterator[Row]:
+    """Say whether this member can find others. If it has several introducers, also list them."""
+    text = _INTRODUCER.get(best, best)
+    if len(introducers) < 2:
+        error = introducers[0].error if introducers and best == "refused" else None
+        yield "introducer-state", "Introducer", f"{text}: {error}" if error else text
+        return
+    yield "introducer-state", "Introducer", f"{text} (one is enough)" if best == "joined" else text
+    for number, one in enumerate(introducers, 1):
+        address = one.address.partition("://")[2]
+        state = "cannot be reached" if one.state == "lost" else _INTRODUCER[one.state]
+        reason = f": {one.error}" if one.state == "refused" else ""
+        yield f"introducer-{number}", f"Introducer {number}", f"{address}: {state}{reason}"
+
+
+def _storage_rows(estimate: StorageEstimate) -> Iterator[Row]:
     usage = "this browser does not say"
     if estimate.usage is not None and estimate.quota is not None:
         usage = f"{size_text(estimate.usage)} of {size_text(estimate.quota)}"
-    return [
-        Row("site-storage", "All data of this site", usage),
-        Row("promise", "May be cleared", _PERSISTED[estimate.persisted]),
-    ]
-
-
-def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> str:
-    """A warning when little space is left; "" otherwise.
-
-    :param local_space: free code units of the site's local storage; None if this member does not
-        use it
-    """
-    if local_space is not None and local_space < LOCAL_QUOTA // 10:
-        return (
-            "This browser's local storage for this site is almost full: "
-            f"{size_text(max(local_space, 0))} of {size_text(LOCAL_QUOTA)} are left. {_ADVICE}"
-        )
-    if estimate.usage is None or estimate.quota is None:
-        return ""
-    left = estimate.quota - estimate.usage
-    if left < min(estimate.quota // 10, _LOW):
-        return (
-            f"This browser's storage for this site is almost full: {size_text(max(left, 0))} of "
-            f"{size_text(estimate.quota)} are left. {_ADVICE}"
-        )
-    return ""
+    yield "site-storage", "All data of this site", usage
+    yield "promise", "May be cleared", _PERSISTED[estimate.persisted]

@@ -1,0 +1,1 @@
+"""The menu and the dialogs that the status bar opens."""

@@ -1,0 +1,122 @@
+"""What a page tells the user, given the facts."""
+
+from typing import Any
+
+import pytest
+
+from tests.unit.statuses import make_status
+from wraft.core import Role
+from wraft.storage.localstorage import QUOTA
+from wraft.web.shell.screen import RECOVERED_ALONE, Facts, decide, recovery_notes, storage_warning
+from wraft.web.storage.cluster_store import has_data
+from wraft.web.storage.storage_manager import StorageEstimate
+
+MB, GB = 1024**2, 1024**3
+NEW = {"node_id": "d", "voters": (), "connected": (), "applied_index": 0}
+
+
+def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> None:
+    added: dict[str, Any] = {"node_id": "d", "learners": ("d",), "configuration_index": 7}
+    assert not has_data(make_status(**NEW))
+    assert not has_data(make_status(**{**added, "learners": ()})), "more entries follow"
+    assert not has_data(make_status(**added, applied_index=6))
+    assert has_data(make_status(**added, applied_index=7))
+
+
+@pytest.mark.parametrize(
+    "changes, others, sentence, needs_sender",
+    [
+        ({}, {"introducer": "connecting"}, "Connecting…", False),
+        ({}, {"introducer": "lost", "connection_error": "No network."}, "No network.", False),
+        ({}, {}, "Looking for the list…", False),
+        ({}, {"peers": ["connecting"]}, "Connecting to another device…", False),
+        ({}, {"peers": ["waiting"], "connection_error": "No way."}, "No way.", False),
+        (
+            {"connected": ("b",), "peers_in_cluster": ("b",)},
+            {"peers": ["connected"]},
+            "Getting the list from another device…",
+            False,
+        ),
+        (
+            {"connected": ("b",), "peers_in_cluster": ("b",)},
+            {"peers": ["connected"], "searched": 4},
+            "Getting the list from another device…",
+            False,
+        ),
+        (
+            {"voters": ("a",), "outgoing": ("@k",), "connected": ("@k",)},
+            {"searched": 4},
+            "Nobody who has this list is here.",
+            False,
+        ),
+        ({"voters": ("@k",), "connected": ("@k",)}, {"searched": 4}, "from the server", False),
+        ({}, {"searched": 4}, "Nobody who has this list is here.", True),
+        (
+            {"connected": ("b",)},
+            {"peers": ["connected", "waiting"], "searched": 4},
+            "a new link, ask for that. 2 more devices wait.",
+            True,
+        ),
+    ],
+)
+def test_the_user_learns_which_step_fails(
+    changes: dict[str, Any], others: dict[str, Any], sentence: str, needs_sender: bool
+) -> None:
+    found = decide(Facts(make_status(**NEW | changes), "list", has_app=False, **others)).opening
+    assert found is not None
+    assert sentence in found.message
+    assert found.needs_sender is needs_sender
+
+
+def test_a_replaced_link_comes_first_and_names_a_way_out() -> None:
+    screen = decide(Facts(make_status(error="full"), "list", replacement="closed", local_space=0))
+    assert [one.name for one in screen.banners] == ["old-link", "problem", "storage-warning"]
+    assert "Save as a file" in screen.error
+
+
+@pytest.mark.parametrize(
+    "changes, who",
+    [
+        ({}, ["Another"]),
+        ({"node_id": "b", "role": Role.FOLLOWER}, ["This"]),
+        ({"leader": "c", "role": Role.FOLLOWER}, []),
+        ({"node_id": "b", "leader": None}, []),
+        ({"error": "it was removed"}, []),
+    ],
+)
+def test_a_recovering_member_and_its_leader_say_so(changes: dict[str, Any], who: list[str]) -> None:
+    during, after = make_status(recovering_members=("b",), **changes), make_status(**changes)
+    banners = decide(Facts(during, "list")).banners
+    assert [one.text.split()[0] for one in banners if one.name == "catching-up"] == who
+    assert [*recovery_notes(during, during)] == []
+    assert [note.split()[0] for note in recovery_notes(during, after)] == who
+
+
+def test_a_member_without_peers_reports_once_that_data_may_be_lost() -> None:
+    status = make_status(voters=("a",), recovered_alone=True)
+    assert [*recovery_notes(None, status), *recovery_notes(status, status)] == [RECOVERED_ALONE]
+
+
+@pytest.mark.parametrize(
+    "space, warned", [(None, False), (QUOTA // 10, False), (QUOTA // 10 - 1, True), (-5, True)]
+)
+def test_local_storage_that_is_almost_full_is_a_warning(space: int | None, warned: bool) -> None:
+    warning = storage_warning(StorageEstimate(), local_space=space)
+    assert ("local storage for this site is almost full" in warning) is warned
+    assert "-" not in warning
+
+
+@pytest.mark.parametrize(
+    "usage, quota, warned",
+    [
+        (10 * GB - 101 * MB, 10 * GB, False),
+        (10 * GB - 99 * MB, 10 * GB, True),
+        (89 * MB, 100 * MB, False),
+        (91 * MB, 100 * MB, True),
+        (120 * MB, 100 * MB, True),
+    ],
+)
+def test_a_quota_that_is_almost_used_up_is_a_warning(usage: int, quota: int, warned: bool) -> None:
+    warning = storage_warning(StorageEstimate(None, usage, quota), local_space=None)
+    assert ("storage for this site is almost full" in warning) is warned
+    assert "-" not in warning
