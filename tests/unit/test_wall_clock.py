@@ -25,7 +25,6 @@ ALLOWED = {
     "web/presence.py": "the order of announcements, also over a reload",
     "web/shell/session.py": "the time of a bookmark",
     "web/shell/copies.py": "the day of a daily version, and its expiry",
-    "web/shell/shell.py": "the age of a bookmark",
     "web/shell/viewing.py": "the countdowns of a viewer",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",

@@ -134,7 +134,7 @@ class _Page(AppProcess):
     Array = Js(of=str)
     Blob = Js(new=lambda text, _: text)
     URL = Js(createObjectURL=str, revokeObjectURL=None)
-    Date = Js(new=lambda *_: Js(toDateString=str, toLocaleString=lambda *_: "some day"))
+    Date = Js(new=lambda *_: Js(toLocaleString=lambda *_: "some day"))
     setTimeout = _ignore
 
     def __init__(self, device: VirtualDevice, address: str, before: _Page | None = None) -> None:
@@ -377,7 +377,7 @@ class _Proxy(partial[Any]):
 
 def install() -> None:
     """Replace the modules that need a browser, and import the shell."""
-    names = "BroadcastChannel", "Date", "document", "history", "location", "window"
+    names = "BroadcastChannel", "document", "history", "location", "window"
     modules: dict[str, Any] = {
         "js": Js(**{name: _Global(name) for name in names}),
         "pyodide.ffi": Js(create_proxy=_Proxy),

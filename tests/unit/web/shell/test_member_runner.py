@@ -5,15 +5,19 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import AsyncIterator
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
 from wraft.core import Refused
+from wraft.core.types import name_of
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
 from wraft.web.builder.pages import static_part
 from wraft.web.page.messages import Message
+from wraft.web.shell.member_runner import identify_member, voter_priority
 from wraft.web.storage.cluster_store import last_bookmark
 
 
@@ -210,3 +214,64 @@ async def test_if_nobody_has_the_data_the_user_is_told_to_ask_the_sender() -> No
     await browser.shows("needs-sender", "ask the sender")
     browser.runner.stop()
     await task
+
+
+PHONE = "Mozilla/5.0 (Linux; Android 15) Chrome/140.0.0.0 Mobile Safari/537.36"
+COMPUTER = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"
+
+
+@pytest.mark.parametrize(
+    "agent,charging,priority",
+    [(COMPUTER, None, 1), (PHONE, True, 1), (PHONE, False, 0), (PHONE, None, 0)],
+)
+async def test_a_phone_on_battery_is_the_last_choice(
+    agent: str, charging: bool | None, priority: int
+) -> None:
+    async def get_battery() -> Any:
+        return SimpleNamespace(charging=charging)
+
+    navigator = SimpleNamespace(userAgent=agent)
+    if charging is not None:
+        navigator.getBattery = get_battery
+    window: Any = SimpleNamespace(navigator=navigator)
+    assert await voter_priority(window) == priority
+
+
+def open_window(name: str = "") -> SimpleNamespace:
+    return SimpleNamespace(name=name, origin="http://a.localhost")
+
+
+def test_members_of_a_window_have_one_name_and_different_ids() -> None:
+    window = open_window()
+    first, second = identify_member(window, None), identify_member(window, None)
+    assert first != second
+    assert name_of(first) == name_of(second) != ""
+    assert name_of(identify_member(open_window(), None)) != name_of(first)
+
+
+def test_a_new_window_takes_the_name_of_the_stored_member() -> None:
+    window = open_window()
+    assert identify_member(window, "anna-12345678") == "anna-12345678"
+    assert name_of(identify_member(window, None)) == "anna"
+
+
+def test_a_member_without_a_name_gives_none_to_the_window() -> None:
+    window = open_window()
+    assert identify_member(window, "0123456789abcdef") == "0123456789abcdef"
+    assert window.name == ""
+
+
+def test_the_name_that_another_page_gave_is_kept() -> None:
+    window = open_window("popup")
+    assert name_of(identify_member(window, None)) == ""
+    assert identify_member(window, "anna-12345678") == "anna-12345678"
+    assert window.name == "popup"
+
+
+def test_at_another_origin_the_window_has_another_name() -> None:
+    window = open_window()
+    first = identify_member(window, None)
+    window.origin = "http://b.localhost"  # with another storage: the first member is not lost
+    second = identify_member(window, None)
+    assert name_of(second) not in {"", name_of(first)}
+    assert name_of(identify_member(window, None)) == name_of(second)

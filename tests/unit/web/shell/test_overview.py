@@ -36,7 +36,6 @@ class Opened:
             fake_browser(self.browser.databases),
             enter=lambda key, bootstrap: self.entered.append((key, bootstrap)),
             make_state=self.browser.app.make_state,
-            date_text=lambda seconds: f"at {seconds:.0f}",
         )
 
     async def store(self, durability: Durability, *, used: float | None = None) -> str:
@@ -134,7 +133,7 @@ async def test_stored_clusters_can_be_continued(opened: Opened) -> None:
     await opened.store(Durability.DISK)
     key = await opened.store(Durability.BROWSER, used=5.0)
     first, second = await opened.show()
-    assert first.startswith("counter Last opened at 5")
+    assert first.startswith("counter Last opened 5")
     assert first.endswith("saved in the browser Open ✕")
     assert "Its link opens it" in second
     await opened.click("continue")
@@ -165,7 +164,7 @@ async def test_one_stored_cluster_can_be_deleted(opened: Opened) -> None:
     opened.page.click("confirm")
     await opened.page.finish()
     (left,) = await opened.show()
-    assert left.startswith("counter Last opened at 1")
+    assert left.startswith("counter Last opened 1")
 
 
 async def test_a_cluster_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:

@@ -84,8 +84,12 @@ class Network:
         """Say why other devices cannot connect; "" if nothing fails."""
         document = self._document
         if not document.has_webrtc() and self.keepers is None:
-            is_sender = status.leader == status.node_id
-            return no_webrtc_notice(document.settings.noun, is_sender=is_sender)
+            noun, advice = document.settings.noun, "Open the link in another browser."
+            if status.leader == status.node_id:  # It has the data, and needs no other device.
+                advice = (
+                    f"To share this {noun}, save it as a file and open that in another browser."
+                )
+            return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
         self._failures.on_connected(status.connected)
         introducer, offline = self.introducer_state(), document.is_offline()
         return self._failures.describe(introducer, self.direct.error, offline=offline)
@@ -131,18 +135,6 @@ class ConnectionFailures:
                 "internet connection. This page retries automatically."
             )
         return UNREACHABLE if self._unreachable else ""
-
-
-def no_webrtc_notice(noun: str, *, is_sender: bool) -> str:
-    """Say what a browser without WebRTC can do on a site that has no keeper to relay for it.
-
-    :param is_sender: this device has the data and needs no other one
-    """
-    if is_sender:
-        advice = f"To share this {noun}, save it as a file and open that in another browser."
-    else:
-        advice = "Open the link in another browser."
-    return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
 
 
 def event_notice(event: TransportEvent) -> str:

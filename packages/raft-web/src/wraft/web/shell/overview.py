@@ -53,7 +53,6 @@ class Overview:
 
     :param enter: enters the cluster with this key; true if the user starts it
     :param make_state: the app's
-    :param date_text: formats a Unix time in the user's locale
     """
 
     def __init__(
@@ -64,14 +63,12 @@ class Overview:
         *,
         enter: Callable[[str, bool], object],
         make_state: Callable[[], Any],
-        date_text: Callable[[float], str],
     ) -> None:
         self._document = document
         self._area = area
         self._browser = browser
         self._enter_cluster = enter
         self._make_state = make_state
-        self._date_text = date_text
         self._entered = False
         self._stored: list[StoredCluster] = []
         self._durability = document.settings.durability
@@ -102,7 +99,8 @@ class Overview:
         if bookmark is None:
             text = h.span("Never opened here", h.small(f"{size}. Its link opens it"))
             return h.li(text, delete, key=cluster.name)
-        when = "old link" if bookmark.moved_to else f"last opened {self._date_text(bookmark.used)}"
+        opened = self._document.time_text(bookmark.used)
+        when = "old link" if bookmark.moved_to else f"last opened {opened}"
         note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
         if self._document.settings.keepers:
             note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"

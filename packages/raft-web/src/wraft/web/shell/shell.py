@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 import msgspec
-from js import Date, history, location, window
+from js import history, location, window
 
 from wraft.core import InvalidConfig
 from wraft.storage.indexeddb import this_browser
@@ -111,14 +111,7 @@ class Shell:
             this_browser(),
             enter=lambda key, new: self._document.spawn(self._enter(key, bootstrap=new)),
             make_state=lambda: _load(self._settings.entry).make_state(),
-            date_text=self._date_text,
         ).show()
-
-    def _date_text(self, seconds: float) -> str:
-        date = Date.new(seconds * 1000)
-        today = date.toDateString() == Date.new().toDateString()
-        style = {"timeStyle": "short"} if today else {"dateStyle": "medium"}
-        return str(date.toLocaleString([], self._document.js_object(**style)))
 
     # --- clusters -------------------------------------------------------------------------------
 
