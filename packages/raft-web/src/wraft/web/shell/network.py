@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 
+_NO_WEBRTC: Final = "This browser cannot connect to other devices directly (it has no WebRTC)."
+
 OFFLINE: Final = "You are offline."
 """Short, because it stays above the app, and on a phone there is little space."""
 
@@ -89,7 +91,7 @@ class Network:
                 advice = (
                     f"To share this {noun}, save it as a file and open that in another browser."
                 )
-            return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
+            return f"{_NO_WEBRTC} {advice}"
         self._failures.on_connected(status.connected)
         introducer, offline = self.introducer_state(), document.is_offline()
         return self._failures.describe(introducer, self.direct.error, offline=offline)

@@ -25,12 +25,25 @@ export function closeOnEscapeOrTap(foot) {
   const listen = (kind, listener) =>
     document.addEventListener(kind, listener, { capture: true, signal: controller.signal });
   let beganOnBackdrop = false; // Selecting text can also end there.
-  listen("pointerdown", (event) => (beganOnBackdrop = isOnBackdrop(event, frontDialog(foot))));
+  let isTouch = false;
+  listen("pointerdown", (event) => {
+    beganOnBackdrop = isOnBackdrop(event, frontDialog(foot));
+    isTouch = event.pointerType === "touch";
+  });
   listen("click", (event) => {
     const [target] = event.composedPath();
-    const staysInMenu = foot.contains(target) && target.closest(".menu, .panel") && !target.closest(".entries");
-    // The second half of a double tap must not close the dialog that the first has opened.
-    if (frontDialog(foot) ? beganOnBackdrop && event.detail === 1 : !staysInMenu) closeFront(foot);
+    if (frontDialog(foot)) {
+      // The second half of a double tap must not close the dialog that the first has opened.
+      if (beganOnBackdrop && event.detail === 1) closeFront(foot);
+    } else if (foot.contains(target)) {
+      if (target.closest(".entries") || !target.closest(".menu, .panel")) closeFront(foot);
+    } else if (toggleOfOpenMenu(foot)) {
+      closeFront(foot);
+      if (!isTouch) return;
+      // On a phone, nearly every spot beside the menu would tick or delete something.
+      event.preventDefault();
+      event.stopPropagation();
+    }
   });
   listen("keydown", ({ key }) => {
     if (key === "Escape" && !frontDialog(foot)) closeFront(foot); // The browser closes dialogs.
