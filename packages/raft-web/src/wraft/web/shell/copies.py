@@ -97,8 +97,11 @@ class DailyVersions:
     def __init__(self, area: Area, app: str, names: Callable[[], list[str]]) -> None:
         self._area = area
         self._app = app
-        self._prefixes = lambda: [DAILY_VERSIONS.format(app=app, name=one) for one in names()]
+        self._names = names
         self._next_check = 0.0
+
+    def _prefixes(self) -> list[str]:
+        return [DAILY_VERSIONS.format(app=self._app, name=name) for name in self._names()]
 
     def items(self) -> list[str]:
         """Return their keys in local storage, newest first."""

@@ -58,14 +58,16 @@ class Viewing:
         self._room = ViewerRoom(document, key, route, self._viewer)
         self._began = self._next_save = time.monotonic()
         self._saved_entry = (0, 0)  # its index and term
-        app, name = document.settings.name, sha256(str(key).encode()).hexdigest()[:16]
-        self._versions = lambda: DailyVersions(area(), app, lambda: [name])
+        self._area = area
         with suppress(Exception):  # There may be no storage, no copy, or an unreadable one.
             versions = self._versions()
             versions.trim()
-            self._room.copy = decode_file(
-                versions.read(versions.items()[0]), app, page.make_state()
-            )
+            text = versions.read(versions.items()[0])
+            self._room.copy = decode_file(text, document.settings.name, page.make_state())
+
+    def _versions(self) -> DailyVersions:
+        name = sha256(str(self.key).encode()).hexdigest()[:16]
+        return DailyVersions(self._area(), self._document.settings.name, lambda: [name])
 
     async def run(self, keepers: Sequence[str], platform: Platform, token: Token | None) -> None:
         """Show the data that the keepers at these URLs have, until the page is closed."""
