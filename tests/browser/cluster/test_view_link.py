@@ -128,6 +128,7 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
     for name in "invite", "invite-options", "change-kind":
         ann.by_id(name).click()
     expect(neighbour.by_id("view-bar")).to_contain_text("has a new link")
+    expect(ann.by_id("together")).to_be_visible()
 
 
 @pytest.mark.nightly

@@ -6,15 +6,13 @@ from tests.unit.statuses import make_status
 from wraft.core import Status
 from wraft.core.observability.status import PeerLogSummary
 from wraft.web.html import nodes
-from wraft.web.shell.dialogs.recovery import (
+from wraft.web.shell.dialogs.recovery import describe_offer, member_logs, new_cluster_question
+from wraft.web.shell.lost_majority import (
     ASK_AFTER,
     OFFER_AFTER,
     SURVEY_INTERVAL,
     MajorityWatch,
-    describe_offer,
     is_majority_lost,
-    member_logs,
-    new_cluster_question,
 )
 from wraft.web.testing import _text
 

@@ -17,7 +17,7 @@ from wraft.web.html import Child
 from wraft.web.page.messages import BRIEF
 from wraft.web.shell.bar import banners_view
 from wraft.web.shell.dialogs.menu import STORAGE_INTERVAL, AfterStop, Menu
-from wraft.web.shell.dialogs.recovery import ASK_AFTER, OFFER_AFTER
+from wraft.web.shell.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web.shell.screen import Facts, decide
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}

@@ -15,8 +15,7 @@ from wraft.core import Admin, Stopped, StorageInUse
 from wraft.core.types import CLOSED
 from wraft.transport.common.cluster_key import Durability, Kind, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.shell import new_link
-from wraft.web.shell.dialogs import recovery
+from wraft.web.shell import lost_majority, new_link
 from wraft.web.shell.new_link import NewLink
 from wraft.web.storage.cluster_store import last_bookmark
 
@@ -243,8 +242,8 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
 async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_link(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(recovery, "SURVEY_INTERVAL", 0.05)
-    monkeypatch.setattr(recovery, "OFFER_AFTER", 0.05)
+    monkeypatch.setattr(lost_majority, "SURVEY_INTERVAL", 0.05)
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
     ann, away, eve = await meet(devices, 3)
     await devices.close(away)
     make_link(ann)

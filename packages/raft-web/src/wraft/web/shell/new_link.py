@@ -32,7 +32,7 @@ from wraft.storage.localstorage import lock_member
 from wraft.transport.common.cluster_key import Kind, kind_of, new_key
 from wraft.web import html as h
 from wraft.web.page.messages import KIND_NAMES, button, dialog, error_text, line
-from wraft.web.shell.dialogs.recovery import is_member, needs_new_cluster
+from wraft.web.shell.lost_majority import is_member, needs_new_cluster
 from wraft.web.storage.cluster_store import LINK_NOTES, PendingChangeStore
 
 if TYPE_CHECKING:

@@ -20,12 +20,8 @@ from wraft.web.shell.dialogs.members import (
     member_list,
     member_question,
 )
-from wraft.web.shell.dialogs.recovery import (
-    MajorityWatch,
-    describe_offer,
-    needs_new_cluster,
-    new_cluster_question,
-)
+from wraft.web.shell.dialogs.recovery import describe_offer, new_cluster_question
+from wraft.web.shell.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web.storage.storage_manager import StorageEstimate
 
 if TYPE_CHECKING:
