@@ -349,7 +349,14 @@ def _transferred(file: Path) -> int:
 # --- for a page with its own Python ---------------------------------------------------------------
 
 
-_GUEST_FILES: Final = ("guest.css", "member.css", "shell.css", "ticker.js", "view.mjs")
+_GUEST_FILES: Final = (
+    "dismiss.mjs",
+    "guest.css",
+    "member.css",
+    "shell.css",
+    "ticker.js",
+    "view.mjs",
+)
 """The files that `wraft.web.shell.guest` reads."""
 
 
