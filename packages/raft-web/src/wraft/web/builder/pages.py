@@ -19,6 +19,7 @@ PARTS = (
     "check.css",
     "check.mjs",
     "connection_steps.mjs",
+    "dismiss.mjs",
     "front.mjs",
     "icon-180.png",
     "icon.svg",
