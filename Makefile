@@ -181,7 +181,7 @@ spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODEL
 coverage: python ## measure the test coverage of each folder of the core
 	@echo "== Running the tests of the core"
 	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios
-	@for folder in packages/raft-core/src/wraft/core/{[a-z]*/,}; do \
+	@for folder in packages/raft-core/src/wraft/core/{_[a-z]*/,}; do \
 	    echo "== $$folder"; \
 	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \
 	done
@@ -255,7 +255,7 @@ lock: python ## update the lock files for Python, npm and each page
 	    --custom-compile-command "make lock"
 	@echo "== Locking the npm packages"
 	@npm install --package-lock-only
-	@cd packages/raft-web/src/wraft/web/builder/npm && \
+	@cd packages/raft-web/src/wraft/web/_tools/builder/npm && \
 	    npm install --package-lock-only --omit-lockfile-registry-resolved
 	@echo "== Locking the packages of the pages, at the versions that the tests run"
 	@$(MAKE) python npm

@@ -13,8 +13,8 @@ import msgspec
 from anyio.to_thread import run_sync
 
 from wraft.core import Call, Config, Node, RaftError, Role
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 
 Member: TypeAlias = Node[KeyValue]
 
@@ -67,7 +67,11 @@ async def three_members(config: Config, clock: Callable[[], float]) -> AsyncIter
 
 def _is_complete(leader: Member) -> bool:
     status = leader.status()
-    return status.role is Role.LEADER and len(status.voters) == len(IDS) and not status.outgoing
+    return (
+        status.role is Role.LEADER
+        and len(status.voters) == len(IDS)
+        and not status.configuration.outgoing
+    )
 
 
 async def propose_each(leader: Member, count: int) -> None:

@@ -96,7 +96,7 @@ async def _measure_long_logs(watch: Stopwatch, leader: Member, longest: int, cou
     """Measure commits with logs of 1000 entries, 10,000 and so on."""
     length = 1000
     while length <= longest:
-        missing = length - leader.status().last_log_index
+        missing = length - leader.status().log.last_index
         if missing > 0:
             await submit_many(leader, missing, OUTSTANDING)
         await watch.measure(

@@ -6,19 +6,19 @@ from random import Random
 import msgspec
 
 from benchmarks.cluster import CONFIG, command
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.raft import Raft
-from wraft.core.driver.driver import Driver
-from wraft.core.driver.durable_queue import DurableQueue
-from wraft.core.driver.proposals import Proposals
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.raft import Raft
+from wraft.core._driver.driver import Driver
+from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.proposals import Proposals
+from wraft.core._journal import records
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import COMMAND, CONFIGURATION, Entry
+from wraft.core._wire.codec import encode_header, encode_message
+from wraft.core._wire.messages import AppendEntries, Header
 from wraft.core.interfaces import Journal
-from wraft.core.journal import records
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.messages import AppendEntries, Header
+from wraft.core.keyvalue import KeyValue
 
 LEADER, FOLLOWER, OTHER = "leader", "follower", "other"
 CLUSTER = "cluster"

@@ -27,14 +27,14 @@ from benchmarks.introducer.servers import Process
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient, room_key
 from tools.harness.postgresql import Postgresql
-from wraft.cli.open_files import raise_file_limit
-from wraft.core.keeper import Keeper
-from wraft.core.types import COMMAND, Entry
-from wraft.core.wire.messages import AppendEntries, Header
+from wraft.cli.unstable.open_files import raise_file_limit
+from wraft.core._keeper import Keeper
+from wraft.core._types import COMMAND, Entry
+from wraft.core._wire.messages import AppendEntries, Header
 from wraft.keeper import Limits
-from wraft.keeper.copies import Transaction
-from wraft.keeper.group_commit import SECONDS_IN_DAY, open_database
-from wraft.transport.keeper.frames import room_of
+from wraft.keeper._copies import Transaction
+from wraft.keeper._group_commit import SECONDS_IN_DAY, open_database
+from wraft.transport.keeper._frames import room_of
 
 ENTRY_BYTES: Final = 150
 """An item of a list, with its session and its encryption."""

@@ -15,18 +15,17 @@ from random import Random
 from statistics import mean
 from typing import Final, NamedTuple
 
-from wraft.core import Call, Config
-from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.raft import Raft
-from wraft.core.driver.driver import Driver, NeededPeers
-from wraft.core.driver.durable_queue import DurableQueue
-from wraft.core.driver.proposals import Proposals
+from wraft.core import Config, NodeId
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._consensus.raft import Raft
+from wraft.core._driver.driver import Driver, NeededPeers
+from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.proposals import Proposals
+from wraft.core._journal.records import bootstrap_record, first_record, restore
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.interfaces import Journal
-from wraft.core.journal.records import bootstrap_record, first_record, restore
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import Done
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId
 
 CONFIG: Final = Config(thrifty_delay=0.025)
 """The one of browser windows."""
@@ -93,7 +92,7 @@ class Member:
             records.append(bootstrap_record(node_id, "cluster"))
         restored = restore(Journal(records), node_id)
         proposals = Proposals.for_member(config, node_id, first=1)
-        machine: StateMachine[Call[KeyValue, str | None], str | None] = StateMachine(KeyValue())
+        machine = StateMachine(KeyValue())
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)
         self.peers: frozenset[NodeId] = frozenset()

@@ -1,6 +1,6 @@
 ------------------------------ MODULE Keepers ------------------------------
-(* Raft with keepers, written from wraft/core/keeper.py and                *)
-(* wraft/core/consensus/{election,follower,fetching}.py.                   *)
+(* Raft with keepers, written from wraft/core/_keeper.py and                *)
+(* wraft/core/_consensus/{election,follower,fetching}.py.                   *)
 (*                                                                         *)
 (* There is no bag of messages. `led[t]` remembers all that the leader of  *)
 (* term t ever had, and any node may get any part of that at any time, as  *)

@@ -21,7 +21,7 @@ from tools.harness.browsers import launch_options
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, member_hosts, serve_folder
-from wraft.web.page.settings import site_json
+from wraft.web._shell.page.settings import site_json
 
 PICTURE = ROOT / "docs/three-windows.webp"
 PEOPLE = {"Ann": "Green", "Ben": "Blue", "Mia": "Pink"}

@@ -17,7 +17,7 @@ try {
 import glob, sys
 sys.path[:0] = ["/repo", *glob.glob("/repo/*/*/src"), "/site"]
 sys.dont_write_bytecode = True
-from wraft.web.runtime.pyodide_event_loop import install
+from wraft.web._shell.runtime.pyodide_event_loop import install
 install()
 `);
   code = (await pyodide.pyimport(module).main(pyodide.toPy(rest))) ?? 0;

@@ -15,9 +15,9 @@ import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from wraft.web.builder import BuildError
-from wraft.web.builder.pyodide import open_pyodide
-from wraft.web.builder.wheels import Wheelhouse
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.pyodide import open_pyodide
+from wraft.web._tools.builder.wheels import Wheelhouse
 
 ROOT = Path(__file__).resolve().parent.parent
 CACHE = ROOT / "build" / "wraft-web"

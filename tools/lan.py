@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tools.harness.repository import ROOT
 from wraft import cli
-from wraft.web.builder import serve
+from wraft.web._tools.builder import serve
 
 
 def own_address() -> str:

@@ -21,29 +21,29 @@ PURE = frozenset(
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
 
 IMPURE = (
-    "node",
-    "admin",
-    "blocking",
-    "journal.startup",
-    "journal.forced_recovery",
-    "clients",
+    "_node",
+    "_admin",
+    "unstable",
+    "_journal.startup",
+    "recovery",
+    "_clients",
     "memory",
-    "determinism.__init__",
-    "determinism.constants",
-    "determinism.set_order",
-    "determinism.values",
-    "determinism.watch",
+    "_determinism.__init__",
+    "_determinism.constants",
+    "_determinism.set_order",
+    "_determinism.values",
+    "_determinism.watch",
     "__init__",
 )
 """The modules that are not pure. No pure module imports them."""
 
-WITH_LOGGING = ("driver.", "observability.", "state_machine.state_machine")
+WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.state_machine")
 """Pure modules that may log: they call user code, and report its errors."""
 
-WITH_IMPORTS = ("state_machine.releases",)
+WITH_IMPORTS = ("_state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
-WITH_SECRETS = ("state_machine.commands",)
+WITH_SECRETS = ("_state_machine.commands",)
 """Pure modules that generate ids for a proposer, before the command reaches the algorithm."""
 
 WITH_AWAIT = ("interfaces",)
@@ -53,7 +53,7 @@ IMPURE_BUILTINS = frozenset({"open", "print", "input", "breakpoint", "__import__
 
 
 def check_module(module: str, source: str) -> Iterator[str]:
-    """Yield what makes a module impure. `module` is its name in the core, like `consensus.raft`."""
+    """Yield what makes a module impure. `module` is its name in the core, like `_wire.codec`."""
     if module in IMPURE:
         return
     for node in ast.walk(ast.parse(source)):

@@ -17,14 +17,14 @@ from pathlib import Path
 from visualization.address import read_address
 from visualization.controls import Controls
 from visualization.drawing.panels import layout
-from wraft.web.builder import BuildError, Say
-from wraft.web.builder.archives import Program
-from wraft.web.builder.inspection import to_html
-from wraft.web.builder.pages import static_part
-from wraft.web.builder.project import sources
-from wraft.web.builder.pyodide import npm_package, open_pyodide
-from wraft.web.builder.site import SiteFolder, app_program, write_python
-from wraft.web.builder.wheels import LOCK, Wheelhouse
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.archives import Program
+from wraft.web._tools.builder.inspection import to_html
+from wraft.web._tools.builder.pages import static_part
+from wraft.web._tools.builder.project import sources
+from wraft.web._tools.builder.pyodide import npm_package, open_pyodide
+from wraft.web._tools.builder.site import SiteFolder, app_program, write_python
+from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 from wraft.web.html import nodes
 
 ROOT = Path(__file__).resolve().parent.parent

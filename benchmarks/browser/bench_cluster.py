@@ -11,8 +11,8 @@ from playwright.async_api import ConsoleMessage, Page
 from benchmarks.browser.figures import Run
 from benchmarks.browser.limit import MessageSizes
 from benchmarks.browser.loads import COMMAND_BYTES, Load
-from wraft.transport.common.cluster_key import Durability
-from wraft.web.page.urls import OVERVIEW
+from wraft.transport.common import Durability
+from wraft.web._shell.page.urls import OVERVIEW
 
 COLLECT_CONNECTIONS = """
 // Collects the page's connections, to query their statistics.

@@ -4,7 +4,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 COMMAND_BYTES: Final = 60
 MANY: Final = 256

@@ -22,7 +22,7 @@ from benchmarks.browser.rounds import Comparison, Plan
 from benchmarks.browser.serving import Served
 from benchmarks.browser.sustained import sustain
 from tools.harness.repository import revision
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 
 class Options(Namespace):

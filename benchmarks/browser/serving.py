@@ -11,7 +11,7 @@ from typing import NamedTuple
 from tools.harness.introducer import introducer_url
 from tools.harness.site import HOST, member_hosts, serve_folder
 from wraft import introducer
-from wraft.web.page.settings import site_json
+from wraft.web._shell.page.settings import site_json
 
 PAGES = Path(__file__).parent / "pages"
 

@@ -20,7 +20,7 @@ from benchmarks.introducer.report import Report, Round, table
 from benchmarks.introducer.servers import SERVERS, Server, install_peerjs, running
 from tools.harness.options import number, whole_number
 from tools.harness.repository import revision
-from wraft.cli.open_files import raise_file_limit
+from wraft.cli.unstable.open_files import raise_file_limit
 
 _OTHER_FILES: Final = 100
 """Open files of a process that are no connections."""

@@ -13,8 +13,8 @@ from random import Random
 from typing import Final
 
 from wraft.transport.webrtc import IntroducerChanged, IntroducerState, TransportEvent
-from wraft.transport.webrtc.signalling.client import IntroducerClient
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._signalling.client import IntroducerClient
+from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 _ROOM: Final = 3
 """Members in a room."""

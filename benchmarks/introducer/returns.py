@@ -19,7 +19,7 @@ from benchmarks.introducer.returning_clients import Member
 from benchmarks.servers.system import free_addresses
 from tools.harness.options import whole_number
 from tools.harness.processes import kill_tree
-from wraft.cli.open_files import raise_file_limit
+from wraft.cli.unstable.open_files import raise_file_limit
 
 _OUTAGE: Final = 20
 _STARTS_A_SECOND: Final = 1000

@@ -12,11 +12,11 @@ from benchmarks.cluster import CONFIG, IDS, TIMEOUT
 from benchmarks.servers import wire
 from benchmarks.servers.closed_loop import ClosedLoop, Done, item, stored_items
 from wraft import coordination
-from wraft.coordination.state.queries import GetEntries
+from wraft.coordination._state.queries import GetEntries
 from wraft.core import Config, Node, RaftError, Role, Transport
 from wraft.core.interfaces import Storage
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.tcp import TcpTransport
 
@@ -35,8 +35,14 @@ def make_storage(setup: wire.Setup) -> Storage:
 def status(node: Node[Any]) -> wire.Status:
     """Return the member's status."""
     found = node.status()
-    ready = len(found.voters) == len(IDS) and not found.outgoing and found.leader is not None
-    return wire.Status(ready, found.role is Role.LEADER, time.process_time(), found.snapshot_index)
+    ready = (
+        len(found.voters) == len(IDS)
+        and not found.configuration.outgoing
+        and found.leader is not None
+    )
+    return wire.Status(
+        ready, found.role is Role.LEADER, time.process_time(), found.log.snapshot_index
+    )
 
 
 async def run_load(node: Node[Any], load: wire.Load) -> wire.LoadResult | wire.Failed:

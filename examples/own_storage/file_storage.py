@@ -10,8 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from wraft.core import Journal, Node
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue
 
 
 class FileStorage:

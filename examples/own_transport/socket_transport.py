@@ -10,8 +10,8 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 from wraft.core import Node
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 
 
 class SocketTransport:

@@ -7,8 +7,8 @@ from msgspec import Struct
 
 from wraft.core import Context, Node, command
 from wraft.storage.localstorage import LocalStorage
-from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
-from wraft.transport.webrtc.browser.transport import BrowserTransport
+from wraft.transport.common import Durability, cluster_name, new_key
+from wraft.transport.webrtc.browser import BrowserTransport
 
 
 class Counter(Struct):

@@ -19,7 +19,7 @@ from tests.chaos.run import run
 from tools.harness.options import number, whole_number
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 CLUSTERS = {"chromium": "ccc", "firefox": "fff", "mixed": "cfh"}
 LETTERS = {"c": MemberKind.CHROMIUM, "f": MemberKind.FIREFOX, "h": MemberKind.HEADLESS}

@@ -14,7 +14,7 @@ import msgspec
 
 from tests.chaos.app.src.chaos.answers import QUEUED
 from tests.chaos.history import KEPT, Entry, for_checker
-from wraft.core.types import Role
+from wraft.core import Role
 from wraft.testing.linearizability import KeyValueModel, Result, check
 
 

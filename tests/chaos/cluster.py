@@ -11,8 +11,7 @@ from tests.chaos.app.src.chaos.link_faults import Blocked
 from tests.chaos.members.member import START_SECONDS, Invitation, Member, Unavailable
 from tests.chaos.plan import MemberKind
 from tools.harness.introducer import IntroducerProcess
-from wraft.core import Status
-from wraft.core.types import Role
+from wraft.core import Role, Status
 
 POLL_SECONDS = 0.3
 REPLACE_SECONDS = 90.0
@@ -94,9 +93,9 @@ class Cluster:
             return status.error
         if leader is None or status.leader != leader.node_id:
             return "it knows no leader"
-        if status.recovering or status.node_id in leader.recovering_members:
+        if status.recovering or status.node_id in leader.recovery.recovering_members:
             return "it is recovering"
-        if len(leader.voters) < self._voters or not leader.settled:
+        if len(leader.voters) < self._voters or not leader.configuration.settled:
             return f"the leader has {len(leader.voters)} voters"
         if status.node_id not in (*leader.voters, *leader.learners):
             return "it is not in the configuration"
@@ -183,7 +182,7 @@ class Cluster:
         if self.members[number].kind is MemberKind.HEADLESS:
 
             def is_replaced() -> bool:
-                return self.leader is not None and old in self.leader.tombstones
+                return self.leader is not None and old in self.leader.configuration.tombstones
 
             await self.wait_until(is_replaced, REPLACE_SECONDS, f"{old} to be replaced")
             return

@@ -16,7 +16,7 @@ import msgspec
 
 from tests.chaos.app.src.chaos.answers import Answer
 from wraft.core import Call
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.keyvalue import KeyValue
 from wraft.testing import linearizability
 from wraft.testing.linearizability import CompareAndSet, Delete, Get, Put
 

@@ -10,7 +10,7 @@ from tests.chaos.checks import Results, Sample
 from tests.chaos.history import Entry
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import MemberKind, Setting
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 
 class Options(msgspec.Struct, frozen=True, kw_only=True):

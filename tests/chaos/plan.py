@@ -14,7 +14,7 @@ from typing import Final
 
 import msgspec
 
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 
 class MemberKind(StrEnum):

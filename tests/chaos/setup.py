@@ -18,7 +18,7 @@ from tests.chaos.plan import MemberKind, Setting
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.site import member_hosts, serve_folder
 from wraft.core import PROCESS
-from wraft.web.page.settings import site_json
+from wraft.web._shell.page.settings import site_json
 
 LETTERS = "abcdefgh"
 

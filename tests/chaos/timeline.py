@@ -16,7 +16,7 @@ from tests.chaos.checks import Sample
 from tests.chaos.history import Entry
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import FaultKind
-from wraft.core.types import Role
+from wraft.core import Role
 
 MIN_WIDTH, MAX_WIDTH = 1040.0, 14_000.0
 AXIS_HEIGHT, ROW_HEIGHT, CHART_HEIGHT = 26.0, 46.0, 96.0

@@ -11,16 +11,16 @@ import pytest
 from tests.compatibility.kept import FILES, kept
 from tests.headless.processes import wraft
 from wraft.core import Config, Node, Storage
-from wraft.core.journal.records import restore
+from wraft.core._journal.records import restore
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.node.member.member import Member
+from wraft.node import Member
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.sqlite import SqliteStorage
-from wraft.testing.conformance.waiting import until
-from wraft.web.storage.cluster_store import ClusterStore, stored_clusters
+from wraft.testing.conformance._waiting import until
+from wraft.web._shell.storage.cluster_store import ClusterStore, stored_clusters
 
 KEY = "0123456789abcdef" * 2
 MEMBER = "a2508bf7e9b423df"
@@ -109,7 +109,7 @@ async def test_a_member_continues(place: str, tmp_path: Path) -> None:
         ) as node:
             assert await node.read(lambda state: dict(state.items)) == items
             assert node.status().voters == (member,)
-            assert len(node.status().tombstones) == 2
+            assert len(node.status().configuration.tombstones) == 2
             assert await answers_to_what_was_proposed_before(network, member) == [0]
             assert await node.propose(KeyValue.put("new", "value")) == items.get("new")
             assert node.state == KeyValue({**ITEMS, "new": "value"})

@@ -7,13 +7,14 @@ import msgspec
 
 from tests.compatibility.kept import kept
 from tests.unit.transport.webrtc.signalling.recorded_client import RecordedClient, Sent
-from wraft.introducer import frames
-from wraft.transport.common import framing
-from wraft.transport.common.cluster_key import room_id
-from wraft.transport.common.peer_protocol import Handshake
-from wraft.transport.common.signalling import ServerFrame
-from wraft.transport.webrtc import SignalIgnored, signalling
-from wraft.transport.webrtc.signalling.signals import Authenticator, read_body, write_body
+from wraft.introducer import _frames as frames
+from wraft.transport.common.unstable import framing
+from wraft.transport.common.unstable.cluster_key import room_id
+from wraft.transport.common.unstable.peer_protocol import Handshake
+from wraft.transport.common.unstable.signalling import ServerFrame
+from wraft.transport.webrtc import SignalIgnored
+from wraft.transport.webrtc._signalling import frames as signalling
+from wraft.transport.webrtc._signalling.signals import Authenticator, read_body, write_body
 
 KEY = "0123456789abcdef" * 2
 MEMBER, PEER = "00000000000000aa", "00000000000000bb"

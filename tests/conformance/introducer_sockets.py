@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
+from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16

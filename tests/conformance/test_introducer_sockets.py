@@ -10,10 +10,10 @@ import pytest
 from tests.conformance.introducer_sockets import SocketConformance
 from tools.harness.mosquitto import Mosquitto
 from wraft import introducer
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.native.mqtt import NativePlatform
-from wraft.transport.webrtc.native.transport import NativeSocket
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc._native.mqtt import NativePlatform
+from wraft.transport.webrtc._signalling.frames import SocketOwner
+from wraft.transport.webrtc.native import NativeSocket
 
 
 class InProcess(SocketConformance):

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from bench.state import KEYS, MAX_VALUE, BenchState
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.coordination import Coordination
-from wraft.coordination.state import commands
+from wraft.coordination._state import commands
 from wraft.core import Call
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.keyvalue import KeyValue
 from wraft.testing.conformance import StateConformance
 
 

@@ -15,7 +15,7 @@ from tests.deploy.web_servers import Setup, run_nginx
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
-from wraft.web.page.settings import site_json
+from wraft.web._shell.page.settings import site_json
 
 HOSTS = [f"{name}.example.org" for name in "abc"]
 SERVERS = ("caddy", "nginx")

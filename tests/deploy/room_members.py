@@ -6,11 +6,11 @@ import asyncio
 import time
 from random import Random
 
-from wraft.transport.common.signalling import Joined, Left, ServerFrame, Welcome
+from wraft.transport.common.unstable.signalling import Joined, Left, ServerFrame, Welcome
 from wraft.transport.webrtc import IntroducerChanged, IntroducerState, SignalIgnored, TransportEvent
-from wraft.transport.webrtc.native.transport import NativeSocket
-from wraft.transport.webrtc.signalling.client import IntroducerClient
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._signalling.client import IntroducerClient
+from wraft.transport.webrtc._signalling.frames import SocketOwner
+from wraft.transport.webrtc.native import NativeSocket
 
 
 class RoomMember:

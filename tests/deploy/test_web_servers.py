@@ -19,7 +19,7 @@ from tools.harness.keeper_client import KeeperClient
 from tools.harness.processes import kill_tree
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
-from wraft.web.builder.serve import IMMUTABLE, REVALIDATE
+from wraft.web._tools.builder.serve import IMMUTABLE, REVALIDATE
 
 pytestmark = pytest.mark.nightly
 

@@ -149,7 +149,8 @@ async def main():
 asyncio.run(main())
 """,
     "wraft-transport-common": """
-from wraft.transport.common.cluster_key import Durability, durability_of, new_key
+from wraft.transport.common import Durability, new_key
+from wraft.transport.common.unstable.cluster_key import durability_of
 
 assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 """,

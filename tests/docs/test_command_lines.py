@@ -12,7 +12,7 @@ import pytest
 
 from tools.harness.repository import ROOT
 from wraft.cli import main
-from wraft.node.cli.subcommand import Subcommand
+from wraft.node._cli.subcommand import Subcommand
 
 PLACES = ("*.md", "docs/**/*.md", "*/README.md", "*/*/README.md", "packages/*/src/**/*.md")
 FILES = sorted(

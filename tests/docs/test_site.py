@@ -19,6 +19,7 @@ PACKAGES = (
     "wraft.coordination",
     "wraft.node",
     "wraft.node.testing",
+    "wraft.transport.common",
     "wraft.transport.keeper",
     "wraft.transport.tcp",
     "wraft.transport.webrtc",

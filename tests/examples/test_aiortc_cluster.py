@@ -6,7 +6,7 @@ import pytest
 
 from examples.aiortc_cluster import test_failover
 from wraft.node.testing import MakeCluster
-from wraft.transport.webrtc.native.connection import NativeConnection
+from wraft.transport.webrtc._native.connection import NativeConnection
 
 
 async def test_the_example_passes_and_its_writes_arrive_through_aiortc(

@@ -8,7 +8,7 @@ import tempfile
 from examples.own_transport.socket_transport import SocketTransport
 from tests.examples.programs import run_readme
 from wraft.testing.conformance import TransportConformance
-from wraft.testing.conformance.waiting import turns, until
+from wraft.testing.conformance._waiting import turns, until
 
 
 class TestSocketTransport(TransportConformance):

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from wraft.coordination import Coordination
-from wraft.storage.sqlite.database import Database
+from wraft.storage.sqlite._database import Database
 
 __all__ = ["Coordination"]
 

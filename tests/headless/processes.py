@@ -17,10 +17,10 @@ from typing import Any, NamedTuple
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from wraft.cli import main
-from wraft.node.client.command_connection import call_member
-from wraft.node.errors import ExitCode, RequestFailed
-from wraft.node.member.requests import GetStatus, Init
-from wraft.node.service.control_socket import LocalConnector
+from wraft.node._client.command_connection import call_member
+from wraft.node._errors import ExitCode, RequestFailed
+from wraft.node._member.requests import GetStatus, Init
+from wraft.node._service.control_socket import LocalConnector
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""

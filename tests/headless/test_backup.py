@@ -15,9 +15,9 @@ from tests.headless.processes import TIMEOUT, Cluster, wraft, wraft_process
 from wraft import coordination
 from wraft.core import Storage
 from wraft.node import Client
-from wraft.node.errors import ExitCode
-from wraft.node.service.messages import PAGE_BYTES
-from wraft.transport.common.client_token import ClientToken
+from wraft.node._errors import ExitCode
+from wraft.node._service.messages import PAGE_BYTES
+from wraft.transport.common.unstable.client_token import ClientToken
 
 pytestmark = [only_tcp, pytest.mark.slow]
 
@@ -125,6 +125,6 @@ def test_another_state_or_an_interrupted_restore_does_not_start(
     new.start()
     assert "Buy milk" in new.run("state")
 
-    monkeypatch.setattr("wraft.core.journal.forced_recovery.force_new_cluster", interrupt)
+    monkeypatch.setattr("wraft.core.recovery.force_new_cluster", interrupt)
     assert wraft("restore", file, "--data", tmp_path / "half").code == 130
     assert "the data directory is incomplete" in error_of_run(tmp_path / "half", "todo")

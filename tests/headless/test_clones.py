@@ -10,7 +10,7 @@ import pytest
 
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess
 from tests.waiting import wait_until
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 

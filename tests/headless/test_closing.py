@@ -15,9 +15,9 @@ from tests.headless.processes import open_files
 from tests.waiting import eventually
 from wraft import introducer
 from wraft.core import NoLeader, OutcomeUnknown, RaftError, Stopped
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.keyvalue import KeyValue
 from wraft.node import Member
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common import Durability, new_key
 
 One: TypeAlias = Member[KeyValue]
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wraft
 from tests.unit.test_documents import ROOT, blocks
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = only_tcp
 

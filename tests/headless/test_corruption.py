@@ -47,7 +47,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     leader.run("transfer", leader.node_id)
 
     def propose_and_agree(proposer: MemberProcess, text: str) -> tuple[int, str]:
-        last = leader.status["last_log_index"] + 1
+        last = leader.status["log"]["last_index"] + 1
         result = proposer.run("propose", text)
         wait_until(lambda: all(m.status["comparison"]["agreed_index"] >= last for m in members))
         return last, result
@@ -104,7 +104,7 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     program.write_text(PROGRAM)
     member.start()
     member.run("propose", '"more"')
-    assert (member.status["state_error"], member.status["snapshot_index"]) == (None, 0)
+    assert (member.status["state"]["error"], member.status["log"]["snapshot_index"]) == (None, 0)
     member.kill()
 
     program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))

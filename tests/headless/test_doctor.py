@@ -7,7 +7,7 @@ import json
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, Result
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 
 def problems(result: Result) -> list[str]:

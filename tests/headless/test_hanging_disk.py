@@ -14,7 +14,7 @@ from tests.headless.processes import TIMEOUT, Cluster
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = [pytest.mark.slow, only_tcp]
 

@@ -12,7 +12,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster, MemberProcess, wraft_process
 from tests.waiting import wait_until
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -98,7 +98,9 @@ def test_init_at_all_members_concurrently_completes_at_most_one_cluster(
     with ThreadPoolExecutor() as threads:
         results = threads.map(lambda one: wraft_process("init", "--data", one.directory), members)
         codes = [result.code for result in results]
-    if any(member.status["other_clusters"] for member in members):  # Two began within milliseconds.
+    if any(
+        member.status["peers"]["other_clusters"] for member in members
+    ):  # Two began within milliseconds.
         assert ExitCode.DONE not in codes
     else:
         assert codes.count(ExitCode.DONE) == 1

@@ -14,9 +14,9 @@ import jwt
 from tests.headless.processes import wraft
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.node.member.network import Network, for_operator, parts_of
+from wraft.node._member.network import Network, for_operator, parts_of
 from wraft.transport.webrtc import IntroducerState
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 SECRET = "north" * 7
 

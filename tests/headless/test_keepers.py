@@ -19,7 +19,7 @@ from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
 from wraft.core import is_keeper
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -241,10 +241,10 @@ def test_kills_during_the_handover_lose_no_write(processes: Processes, configura
     ann.start()
     both: list[MemberProcess | KeeperProcess] = [ann, keeper]
     with writing([ann]) as writers, ThreadPoolExecutor() as pool:
-        seen = {ann.status["configuration_index"]}
+        seen = {ann.status["configuration"]["index"]}
         change = pool.submit(wraft_process, "members", "keep", "--replace", "--data", ann.directory)
         while len(seen) <= configurations and not change.done():
-            seen.add(ann.status["configuration_index"])
+            seen.add(ann.status["configuration"]["index"])
         victims = rng.sample(both, rng.randint(1, 2))
         for victim in victims:
             victim.kill()

@@ -16,7 +16,7 @@ from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wr
 from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster
 from wraft.node import Client
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,7 @@ import pytest
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = [only_tcp, pytest.mark.slow]
 

@@ -8,8 +8,8 @@ import pytest
 
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
-from wraft.core.types import name_of
-from wraft.node.errors import ExitCode
+from wraft.core import name_of
+from wraft.node._errors import ExitCode
 
 
 def lose_disk(member: MemberProcess) -> str:
@@ -31,7 +31,7 @@ def test_the_same_command_on_an_empty_disk_restores_the_member(new_cluster: Clus
     member.start()
     assert member.node_id != old
     assert name_of(member.node_id) == name_of(old)
-    wait_until(lambda: old in other.status["tombstones"])
+    wait_until(lambda: old in other.status["configuration"]["tombstones"])
     member.run("wait")
     ids = sorted(member.node_id for member in new_cluster.members)
     wait_until(lambda: sorted(member.status["voters"]) == ids)

@@ -10,7 +10,7 @@ import pytest
 from tests.headless.processes import Cluster
 from tests.waiting import wait_until
 from tools.harness.mosquitto import Mosquitto
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ import pytest
 from tests.headless.conftest import only_webrtc
 from tests.headless.processes import TIMEOUT, Cluster, Result, wraft, wraft_process
 from tests.waiting import wait_until
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -47,11 +47,11 @@ def test_a_snapshot_replaces_the_journal(new_cluster: Cluster) -> None:
     for number in range(3):
         member.run("put", f"k{number}", "v")
     index = json.loads(member.run("snapshot", "--json"))["snapshot_index"]
-    assert index == member.status["applied_index"] == member.status["snapshot_index"]
+    assert index == member.status["applied_index"] == member.status["log"]["snapshot_index"]
     assert str(index) in member.run("snapshot")
     member.kill()
     member.start()
-    assert member.status["snapshot_index"] == index
+    assert member.status["log"]["snapshot_index"] == index
     assert len(json.loads(member.run("state"))["store"]["entries"]) == 3
 
 

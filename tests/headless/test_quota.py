@@ -13,7 +13,7 @@ from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
 from wraft.coordination import Cluster as Coordination
 from wraft.coordination import Put
-from wraft.core import QuotaExceeded
+from wraft.core.errors import QuotaExceeded
 from wraft.node import Client
 
 
@@ -71,7 +71,7 @@ async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> Non
             for first in range(0, 200_000, 200):
                 await write(first)
         full = leader.status["applied_index"]
-        while any(member.status["snapshot_index"] < full for member in servers.running):
+        while any(member.status["log"]["snapshot_index"] < full for member in servers.running):
             for _ in range(50):
                 await write(0)
     assert [member.status["term"] for member in servers.running] == [term] * 3

@@ -9,8 +9,8 @@ import pytest
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster, Result, wraft
-from wraft.node.errors import ExitCode
-from wraft.transport.common.client_token import new_token
+from wraft.node._errors import ExitCode
+from wraft.transport.common.unstable.client_token import new_token
 
 pytestmark = only_tcp
 

@@ -4,10 +4,10 @@ import pytest
 
 from tests.unit.core.cluster import QUICK, A, B, C, Member, items
 from tests.waiting import eventually
-from wraft.core.journal.startup import MAX_NONCES
+from wraft.core import Node
+from wraft.core._journal.startup import MAX_NONCES
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = pytest.mark.slow
@@ -35,7 +35,9 @@ async def test_two_of_three_voters_continue_after_one_was_opened_often_without_a
 
     async with member(A, listening) as a:
         async with member(B, joining()) as b, member(C, joining()):
-            await eventually(lambda: len(b.status().voters) == 3 and not b.status().outgoing)
+            await eventually(
+                lambda: len(b.status().voters) == 3 and not b.status().configuration.outgoing
+            )
         for _ in range(MAX_NONCES - 1):
             async with member(B, TcpTransport(KEY, listen=None)):
                 pass

@@ -15,7 +15,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = [pytest.mark.slow, only_tcp]
 
@@ -175,7 +175,7 @@ def test_two_survivors_take_no_write_until_one_of_them_is_chosen(
     first.start()
     second.start()
     third.start()
-    wait_until(lambda: bool(first.status["other_clusters"]))
+    wait_until(lambda: bool(first.status["peers"]["other_clusters"]))
     for survivor in first, second:
         assert survivor.call("propose", '"lost"', "--timeout", "0.5").code != 0
     for member in second, third:  # The third one may have joined either survivor.

@@ -10,7 +10,7 @@ import pytest
 
 from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -118,7 +118,7 @@ def test_members_can_be_replaced_removed_added_and_demoted(cluster: Cluster) -> 
     assert again.code == ExitCode.REMOVED, again.error
 
     change = json.loads(a.run("members remove", c.node_id, "--json"))
-    assert change["configuration_index"] == a.status["configuration_index"]
+    assert change["configuration_index"] == a.status["configuration"]["index"]
     assert c.wait() == ExitCode.REMOVED
     assert sorted(a.status["voters"]) == sorted([a.node_id, d.node_id])
 

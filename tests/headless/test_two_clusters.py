@@ -36,8 +36,8 @@ def start_two_clusters(
     other.run("put", "size", "big")
     other.stop()
     other.start()
-    wait_until(lambda: other.node_id in one.status["other_clusters"])
-    wait_until(lambda: one.node_id in other.status["other_clusters"])
+    wait_until(lambda: other.node_id in one.status["peers"]["other_clusters"])
+    wait_until(lambda: one.node_id in other.status["peers"]["other_clusters"])
     return one, other
 
 
@@ -63,6 +63,6 @@ def test_the_members_of_the_other_cluster_save_their_data_and_join(
     wait_until(lambda: other.call("get", "colour", "--local").out == "red\n")
     assert other.node_id != before
     wait_until(lambda: other.node_id in one.status["learners"])
-    assert one.status["other_clusters"] == {}
+    assert one.status["peers"]["other_clusters"] == {}
     one.run("put", "size", "small")
     assert other.run("get", "size") == "small\n"

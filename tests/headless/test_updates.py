@@ -11,10 +11,10 @@ import pytest
 
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
-from wraft.node.client.command_connection import call_member
-from wraft.node.errors import ExitCode
-from wraft.node.member.requests import Propose
-from wraft.node.service.control_socket import LocalConnector
+from wraft.node._client.command_connection import call_member
+from wraft.node._errors import ExitCode
+from wraft.node._member.requests import Propose
+from wraft.node._service.control_socket import LocalConnector
 
 TUTORIAL = Path(__file__).parents[2] / "docs/how_to/updates.md"
 SELL = b'{"type": "sell", "item": "Tea"}'
@@ -92,7 +92,7 @@ def test_no_write_fails_while_all_servers_are_updated(
                     "needs version 2 of the state, but the cluster uses version 1" in refused.error
                 )
                 assert members[-1].node_id in refused.error
-        wait_until(lambda: all(member.status["state_version"] == 2 for member in members))
+        wait_until(lambda: all(member.status["state"]["version"] == 2 for member in members))
         client.wait_for_sales()
     finally:
         client.stop()

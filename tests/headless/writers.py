@@ -13,10 +13,10 @@ import msgspec
 from tests.headless.processes import MemberProcess
 from tests.waiting import wait_until
 from wraft.coordination import Put
-from wraft.node.client.command_connection import call_member
-from wraft.node.errors import RequestFailed
-from wraft.node.member.requests import Propose
-from wraft.node.service.control_socket import LocalConnector
+from wraft.node._client.command_connection import call_member
+from wraft.node._errors import RequestFailed
+from wraft.node._member.requests import Propose
+from wraft.node._service.control_socket import LocalConnector
 
 _THREADS = 4
 _ENOUGH = 20

@@ -27,7 +27,7 @@ class Mutant(NamedTuple):
     test: str
     """The name of the test function that must fail. It must be unique under ``tests``."""
     file: str
-    """Relative to the package ``wraft``, such as ``core/keeper.py``, or to an app's ``src``."""
+    """Relative to the package ``wraft``, such as ``core/_keeper.py``, or to an app's ``src``."""
     right: str
     wrong: str
 

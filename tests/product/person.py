@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, TypeVar
 
 from tests.product.oracle import Row, rows_of, saved_facts
 from tests.product.world import Connectivity, Element
-from wraft.transport.common.cluster_key import Durability, durability_of
+from wraft.transport.common import Durability
+from wraft.transport.common.unstable.cluster_key import durability_of
 
 if TYPE_CHECKING:
     from tests.product.story import Story

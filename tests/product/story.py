@@ -28,10 +28,11 @@ from tests.product.versions import (
 )
 from tests.product.world import Connectivity, Device, Element, World
 from wraft import cli
-from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.common.cluster_key import Kind, kind_of
+from wraft.keeper._sqlite import FILE_NAME
+from wraft.transport.common import Kind
+from wraft.transport.common.unstable.cluster_key import kind_of
 from wraft.transport.keeper import view_key_of
-from wraft.transport.keeper.frames import room_of
+from wraft.transport.keeper._frames import room_of
 from wraft.transport.keeper.native import NativePlatform
 
 _STEP = re.compile(r"(?:(\w+)\.)?([a-z]+)(\d*)(!?)")

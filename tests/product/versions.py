@@ -16,10 +16,10 @@ from typing import Any, ClassVar
 
 from tests.product.oracle import BrokenPromise
 from tools.harness.repository import ROOT
-from wraft.core.state_machine.releases import FOLDER, releases_in
-from wraft.web.builder.history import RECORD, record_of, restore
-from wraft.web.builder.inspection import release_app
-from wraft.web.builder.project import read_app
+from wraft.core._state_machine.releases import RELEASES, releases_in
+from wraft.web._tools.builder.history import RECORD, record_of, restore
+from wraft.web._tools.builder.inspection import release_app
+from wraft.web._tools.builder.project import read_app
 
 FIRST, WITH_TIMERS, BROKEN, CORRECTED, RANDOM, FORKED, HEALED = range(7)
 """Up to RANDOM, whose `migrate` is nondeterministic, each follows the one before. FORKED is another
@@ -64,7 +64,7 @@ class Version:
 
     def __init__(self, app: str, folder: Path) -> None:
         self.app, self.folder = app, folder
-        self.releases = set(releases_in(folder / "src" / app / FOLDER))
+        self.releases = set(releases_in(folder / "src" / app / RELEASES))
         self._modules: dict[str, ModuleType] = {}
 
     def activate(self) -> None:
@@ -113,7 +113,7 @@ def _correct(draft: Path, deployed: list[Path]) -> None:
     for folder in deployed:
         (draft / RECORD).write_text(record_of(read_app(folder)))
         restore(read_app(draft), [draft / RECORD], [], lambda _: None)
-    (copy,) = draft.glob(f"src/*/{FOLDER}/r{RANDOM + 1}_*/*/state.py")
+    (copy,) = draft.glob(f"src/*/{RELEASES}/r{RANDOM + 1}_*/*/state.py")
     copy.write_text(copy.read_text().replace("uuid4().hex", "''"))
 
 

@@ -10,9 +10,9 @@ import pytest
 
 from tests.unit.testing.simulation.support import leader_of, raft_of
 from wraft.core import Config, NodeId, Status
-from wraft.core.observability.status import status_of
-from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.world import SimulatedWorld
+from wraft.core.status import status_of
+from wraft.testing import Profile
+from wraft.testing._simulation.world import SimulatedWorld
 
 SLOW = 1.2
 """Seconds for each fsync: more than an election timeout."""
@@ -88,7 +88,7 @@ class Disks:
     def tolerances(self) -> set[tuple[int, tuple[NodeId, ...]]]:
         """What the members say: how many may fail, and who does not keep up."""
         statuses = map(self.status, self.cluster.running)
-        return {(status.fault_tolerance, status.lagging_members) for status in statuses}
+        return {(status.fault_tolerance, status.peers.lagging_members) for status in statuses}
 
 
 @pytest.mark.parametrize("size", [3, 5])
@@ -175,7 +175,7 @@ def test_no_member_counts_a_follower_whose_disk_hangs_until_it_has_caught_up(wri
     disks.run_until(lambda: disks.tolerances() == {(0, (follower,))})
     disks.slow_down(0.001, follower)
     disks.run_until(lambda: disks.tolerances() == {(1, ())})
-    assert disks.status(follower).durable_index == disks.status(disks.leader).commit_index
+    assert disks.status(follower).log.durable_index == disks.status(disks.leader).commit_index
 
 
 def test_no_member_counts_a_follower_that_falls_ever_further_behind() -> None:

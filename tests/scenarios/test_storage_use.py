@@ -8,14 +8,11 @@ from msgspec import Struct
 
 from tests.unit.storage.localstorage.browser import FakeBrowser
 from tests.waiting import eventually
-from wraft.core import Context
-from wraft.core.config import Config
+from wraft.core import Config, Context, Node
+from wraft.core._state_machine.sessions import MAX_STORED_BYTES
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import MAX_STORED_BYTES
-from wraft.storage.localstorage import LocalStorage
-from wraft.storage.localstorage.area import QUOTA
+from wraft.storage.localstorage import QUOTA, LocalStorage
 
 SESSION = "0123456789abcdef"
 WRITERS = 64

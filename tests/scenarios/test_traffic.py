@@ -7,8 +7,8 @@ from math import inf
 import pytest
 
 from tests.unit.core.support import Member, leadership_of
-from wraft.core.config import Config
-from wraft.core.consensus.effects import (
+from wraft.core import Config
+from wraft.core._consensus.effects import (
     Output,
     PeersChanged,
     Persisted,
@@ -17,9 +17,9 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Unreachable,
 )
-from wraft.core.wire.codec import encode_message
-from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
-from wraft.testing.scripts.cluster import ScriptedCluster
+from wraft.core._wire.codec import encode_message
+from wraft.core._wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
+from wraft.testing.scripts._cluster import ScriptedCluster
 
 
 class Link:

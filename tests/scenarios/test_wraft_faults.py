@@ -7,19 +7,19 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from wraft.core.consensus.effects import Received
+from wraft.core import Node, Role
+from wraft.core._consensus.effects import Received
+from wraft.core._journal.records import restore
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import COMMAND, Entry, Term
+from wraft.core._wire.messages import AppendEntries, RequestVote, VoteReply
 from wraft.core.errors import JournalDamaged, OutcomeUnknown
 from wraft.core.interfaces import Journal
-from wraft.core.journal.records import restore
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import COMMAND, Entry, Role, Term
-from wraft.core.wire.messages import AppendEntries, RequestVote, VoteReply
-from wraft.testing.scripts.cluster import ScriptedCluster
-from wraft.testing.simulation.ledgers import Append, Ledger
+from wraft.testing._simulation.ledgers import Append, Ledger
+from wraft.testing.scripts._cluster import ScriptedCluster
 
 ID = "a" * 16
 

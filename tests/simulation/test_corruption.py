@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from tests.simulation.test_seeds import require, total_counts
 from wraft.testing import PROFILES
-from wraft.testing.simulation.profiles import COMPARE_INTERVAL
+from wraft.testing._simulation.profiles import COMPARE_INTERVAL
 
 
 @pytest.mark.parametrize(

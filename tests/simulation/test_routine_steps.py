@@ -2,11 +2,11 @@
 
 import pytest
 
-from wraft.core.driver.driver import Driver
-from wraft.core.observability.events import Changes, MessagesDropped
-from wraft.core.types import NodeId
+from wraft.core import NodeId
+from wraft.core._driver.driver import Driver
+from wraft.core.events import Changes, MessagesDropped
 from wraft.testing import PROFILES, simulate
-from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.cluster import SimulatedCluster
 
 
 @pytest.mark.slow

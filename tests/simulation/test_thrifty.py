@@ -10,12 +10,12 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.support import leadership_of
-from wraft.core.consensus.raft import Raft
-from wraft.core.types import NodeId
+from wraft.core import NodeId
+from wraft.core._consensus.raft import Raft
 from wraft.testing import Profile
-from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.profiles import THRIFTY_DELAY
-from wraft.testing.simulation.world import SimulatedWorld
+from wraft.testing._simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.profiles import THRIFTY_DELAY
+from wraft.testing._simulation.world import SimulatedWorld
 
 QUIET = Profile(
     name="quiet",

@@ -1,4 +1,4 @@
-"""Bugs of thrifty leaders (``wraft.core.consensus.extensions.thrifty``); see ``known_bugs``.
+"""Bugs of thrifty leaders (``wraft.core._consensus.extensions.thrifty``); see ``known_bugs``.
 
 None of them breaks safety. The simulator finds those that delay entries for too long, or without a
 quorum that has them. The scenario scripts show the others.

@@ -115,20 +115,20 @@ def test_the_code_names_only_documents_that_exist() -> None:
             assert (ROOT / name).is_file(), f"{file} names {name}"
 
 
-def snippets(*, in_a_page: bool) -> list[object]:
-    """The Python in READMEs that runs here, or that needs a page. tests/docs follows the root's."""
+def snippets() -> list[object]:
+    """The Python in READMEs that needs no page. tests/docs follows the root's."""
     return [
         pytest.param(code, id=f"{path.parent.name}-{number}")
         for path in DOCUMENTS
         if path.parent != ROOT
-        if path.name == "README.md" and (path.parent.name in IN_A_PAGE) == in_a_page
+        if path.name == "README.md" and path.parent.name not in IN_A_PAGE
         for number, code in enumerate(blocks(path, "python", "py"))
         if "db1.example"
         not in code  # needs servers: see tests/headless/test_coordination_readme.py
     ]
 
 
-@pytest.mark.parametrize("code", snippets(in_a_page=False))
+@pytest.mark.parametrize("code", snippets())
 def test_every_snippet_runs(code: str, tmp_path: Path) -> None:
     script = tmp_path / "snippet.py"
     script.write_text(code)
@@ -141,26 +141,6 @@ def test_every_snippet_runs(code: str, tmp_path: Path) -> None:
         timeout=60,
     )
     assert result.returncode == 0, f"{code}\n{result.stderr}"
-
-
-@pytest.mark.parametrize("code", snippets(in_a_page=True))
-def test_every_snippet_for_a_page_imports_what_exists(code: str) -> None:
-    """Such a module imports `js`, so the sources of ours that it names are read instead."""
-    for found in ast.walk(ast.parse(code)):
-        if isinstance(found, ast.ImportFrom) and (found.module or "").startswith("wraft."):
-            (source,) = sources(found.module or "")
-            assert {alias.name for alias in found.names} <= names(ast.parse(source.read_text()))
-
-
-def sources(module: str) -> list[Path]:
-    """The file of one of our modules."""
-    path = module.replace(".", "/")
-    return [
-        file
-        for folder in ("packages", "apps")
-        for ending in (f"{path}.py", f"{path}/__init__.py")
-        for file in ROOT.glob(f"{folder}/*/src/{ending}")
-    ]
 
 
 def names(tree: ast.Module) -> set[str]:

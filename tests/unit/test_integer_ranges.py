@@ -6,18 +6,18 @@ from typing import Any
 import pytest
 from msgspec import inspect
 
-from wraft.core.consensus.log import Snapshot
-from wraft.core.state_machine.sessions import SessionCommands
-from wraft.core.wire.messages import AnyMessage, Header, StateVersions
-from wraft.introducer.frames import ClientFrame
-from wraft.node.member.requests import AnyRequest
-from wraft.node.service.messages import FromClient, FromMember
-from wraft.transport.common import framing
-from wraft.transport.common.signalling import ServerFrame
-from wraft.transport.tcp import control_frames
-from wraft.transport.webrtc.mqtt import room
-from wraft.transport.webrtc.signalling import signals
-from wraft.web.presence import Announcement
+from wraft.core._consensus.log import Snapshot
+from wraft.core._state_machine.sessions import SessionCommands
+from wraft.core._wire.messages import AnyMessage, Header, StateVersions
+from wraft.introducer._frames import ClientFrame
+from wraft.node._member.requests import AnyRequest
+from wraft.node._service.messages import FromClient, FromMember
+from wraft.transport.common.unstable import framing
+from wraft.transport.common.unstable.signalling import ServerFrame
+from wraft.transport.tcp import _control_frames as control_frames
+from wraft.transport.webrtc._mqtt import room
+from wraft.transport.webrtc._signalling import signals
+from wraft.web._shell.presence import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),

@@ -10,20 +10,21 @@ from typing import Any
 import pytest
 
 from wraft.coordination import Coordination
-from wraft.core import RaftError, UnsupportedVersion
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import decode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.state_machine.stored import SchemaMismatch
-from wraft.core.wire import decoding as msgpack_decoding
-from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message
-from wraft.core.wire.messages import StateVersions, decode_versions
-from wraft.transport.common import decoding as json_decoding
-from wraft.transport.common import framing
-from wraft.transport.webrtc.mqtt import room
-from wraft.transport.webrtc.signalling import frames
-from wraft.web.identity import Profile
-from wraft.web.presence import MARK, People
+from wraft.core import RaftError
+from wraft.core._state_machine.sessions import decode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.stored import SchemaMismatch
+from wraft.core._wire import decoding as msgpack_decoding
+from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
+from wraft.core._wire.messages import StateVersions, decode_versions
+from wraft.core.errors import UnsupportedVersion
+from wraft.core.keyvalue import KeyValue
+from wraft.transport.common.unstable import decoding as json_decoding
+from wraft.transport.common.unstable import framing
+from wraft.transport.webrtc._mqtt import room
+from wraft.transport.webrtc._signalling import frames
+from wraft.web._shell.identity import Profile
+from wraft.web._shell.presence import MARK, People
 
 MEMBER = "0123456789abcdef"
 

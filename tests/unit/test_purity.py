@@ -8,11 +8,11 @@ from tools.purity import check_module
 @pytest.mark.parametrize(
     "module,source",
     [
-        ("consensus.raft", "import msgspec\nfrom wraft.core.types import NodeId"),
-        ("consensus.raft", "from random import Random\nimport random\nrng: random.Random"),
-        ("node", "import time\nimport anyio\nasync def run(): await anyio.sleep(1)"),
+        ("_consensus.raft", "import msgspec\nfrom wraft.core._types import NodeId"),
+        ("_consensus.raft", "from random import Random\nimport random\nrng: random.Random"),
+        ("_node", "import time\nimport anyio\nasync def run(): await anyio.sleep(1)"),
         ("interfaces", "class Storage:\n    async def load(self): ..."),
-        ("driver.driver", "import logging"),
+        ("_driver.driver", "import logging"),
     ],
 )
 def test_what_can_be_repeated_is_allowed(module: str, source: str) -> None:
@@ -30,10 +30,10 @@ def test_what_can_be_repeated_is_allowed(module: str, source: str) -> None:
         ("import random\nrandom.random()", "must not use random.random"),
         ("open('x')", "must not call open()"),
         ("async def f(): ...", "must not use async"),
-        ("from wraft.core.node import Node", "must not import wraft.core.node"),
+        ("from wraft.core._node import Node", "must not import wraft.core._node"),
         ("from wraft.core import memory", "must not import wraft.core.memory"),
     ],
 )
 def test_a_clock_io_or_chance_in_the_algorithm_is_refused(source: str, error: str) -> None:
-    (found,) = check_module("consensus.raft", source)
+    (found,) = check_module("_consensus.raft", source)
     assert error in found

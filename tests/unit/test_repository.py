@@ -81,7 +81,7 @@ def test_npm_packages_are_pinned() -> None:
 
 @pytest.mark.parametrize("package", ["pyodide", "mqtt"])
 def test_the_builder_installs_the_same_packages_elsewhere(package: str) -> None:
-    lock = ROOT / "packages/raft-web/src/wraft/web/builder/npm/package-lock.json"
+    lock = ROOT / "packages/raft-web/src/wraft/web/_tools/builder/npm/package-lock.json"
     theirs, ours = (
         json.loads(path.read_text())["packages"][f"node_modules/{package}"]
         for path in (lock, LOCKS[1])

@@ -16,8 +16,8 @@ from msgspec import Struct
 
 from wraft.coordination import Coordination, Put
 from wraft.core import Context, Node, RaftError, command
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node import Member
 from wraft.node.testing import MakeCluster
 from wraft.testing import Replica

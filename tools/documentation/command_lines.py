@@ -11,7 +11,7 @@ import click
 from sphinx.application import Sphinx
 
 from wraft.cli import COMMANDS, Lazy
-from wraft.node.cli.subcommand import EXIT_CODES
+from wraft.node._cli.subcommand import EXIT_CODES
 
 MARK = re.compile(r"^<!-- command (\w+) -->$", re.MULTILINE)
 SUBCOMMANDS_MARK = "<!-- subcommands wraft-node -->"

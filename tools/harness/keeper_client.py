@@ -8,9 +8,9 @@ from typing import Any, Final, Self, TypeVar
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from websockets.asyncio.client import ClientConnection, connect
 
-from wraft.core.types import COMMAND, Entry, EntryKind
-from wraft.core.wire.codec import decode_message, encode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core._types import COMMAND, Entry, EntryKind
+from wraft.core._wire.codec import decode_message, encode_header, encode_message
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     FetchLog,
@@ -18,7 +18,7 @@ from wraft.core.wire.messages import (
     Header,
     Message,
 )
-from wraft.transport.keeper import frames
+from wraft.transport.keeper import _frames as frames
 
 T = TypeVar("T")
 

@@ -12,9 +12,10 @@ from pathlib import Path
 from anyio.from_thread import start_blocking_portal
 
 from tools.harness.repository import ROOT
-from wraft.introducer import handshake, serve
-from wraft.web.builder.history import RECORD
-from wraft.web.builder.serve import Site
+from wraft.introducer import _handshake as handshake
+from wraft.introducer import serve
+from wraft.web._tools.builder.history import RECORD
+from wraft.web._tools.builder.serve import Site
 
 HOST = "127.0.0.1"
 

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import clear_storage
-from wraft.core.types import name_of
+from wraft.core import name_of
 
 if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 LONG_ELECTION_TIMEOUT = """python.runPython(`
 from functools import partial
-from wraft.web.shell import member_runner
+from wraft.web._shell import member_runner
 member_runner.Config = partial(member_runner.Config, election_timeout=30)
 `);
 """

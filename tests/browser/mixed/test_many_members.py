@@ -11,7 +11,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.cluster.window import Window
-from wraft.core.types import name_of
+from wraft.core import name_of
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext

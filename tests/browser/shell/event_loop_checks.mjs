@@ -10,10 +10,10 @@ await python.runPythonAsync(await readFile(checks, "utf8"));
 // Node.js takes up to a thousand messages before it looks at its timers. With the slices that a page
 // has, endless work would keep them waiting for eight seconds.
 await python.runPythonAsync(`
-import wraft.web.runtime.event_loop
-import wraft.web.runtime.pyodide_event_loop
-wraft.web.runtime.event_loop.SLICE = 0.0005
-wraft.web.runtime.pyodide_event_loop.install()
+import wraft.web._shell.runtime.event_loop
+import wraft.web._shell.runtime.pyodide_event_loop
+wraft.web._shell.runtime.event_loop.SLICE = 0.0005
+wraft.web._shell.runtime.pyodide_event_loop.install()
 `);
 for (const name of names) {
   try {

@@ -12,7 +12,7 @@ from js import Promise, setTimeout
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.webrtc.browser.event_handlers import frames, make_caller
+from wraft.transport.webrtc._browser.event_handlers import frames, make_caller
 
 
 def loop() -> Any:

@@ -22,8 +22,8 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.site import Site
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
-from wraft.web.builder.inspection import release_app
-from wraft.web.builder.project import read_app
+from wraft.web._tools.builder.inspection import release_app
+from wraft.web._tools.builder.project import read_app
 
 pytestmark = pytest.mark.nightly
 
@@ -133,7 +133,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 def test_after_a_start_with_empty_data_no_window_waits_for_a_reload(
     context: BrowserContext, site: Site
 ) -> None:
-    file = resources.files("wraft.web.development") / "windows.html"
+    file = resources.files("wraft.web._tools.development") / "windows.html"
     site.add("/windows.html", file.read_bytes())
     page = context.new_page()
     page.goto(f"{site.origins[0]}/windows.html")

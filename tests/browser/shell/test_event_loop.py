@@ -30,7 +30,8 @@ NOT_IN_NODE = {"check_fetch"}  # needs the site's server
 PAGE = """<!doctype html><title>loop</title><script type="module">
 import { startPython } from "/python.mjs";
 window.python = await startPython("/event_loop_checks.py");
-await python.runPythonAsync("from wraft.web.runtime.pyodide_event_loop import install; install()");
+await python.runPythonAsync(
+  "from wraft.web._shell.runtime.pyodide_event_loop import install; install()");
 document.title = "ready";
 </script>"""
 

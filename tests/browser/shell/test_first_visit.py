@@ -20,7 +20,7 @@ from tests.browser.todo.window import TodoWindow
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, serve_in_thread
-from wraft.web.builder.serve import Site
+from wraft.web._tools.builder.serve import Site
 
 pytestmark = pytest.mark.nightly
 

@@ -21,8 +21,8 @@ window.python = await startPython("/nothing.py");
 </script>"""
 RANDOM_VALUES = """
 import json, os, random, secrets, uuid
-from wraft.transport.common.member_id import new_member_id
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common import new_member_id
+from wraft.transport.common import Durability, new_key
 
 json.dumps([
     random.random(), random.getrandbits(64), random.Random().random(), os.urandom(8).hex(),
@@ -32,7 +32,7 @@ json.dumps([
 NOT_PRELOADED = r"""
 import dis, json, sys
 ahead = set(sys.modules)
-import wraft.web.shell.shell
+import wraft.web._shell.shell
 
 def imports(name):
     code = sys.modules[name].__loader__.get_code(name)
@@ -89,7 +89,9 @@ def test_random_numbers_differ_in_each_page(python_page: Page) -> None:
 
 
 def test_all_modules_that_need_no_javascript_are_in_the_snapshot(python_page: Page) -> None:
-    assert json.loads(run(python_page, NOT_PRELOADED)) == [], "missing in wraft.web.preloaded"
+    assert json.loads(run(python_page, NOT_PRELOADED)) == [], (
+        "missing in wraft.web._shell.preloaded"
+    )
 
 
 @pytest.mark.both

@@ -13,8 +13,8 @@ from tests.browser.console import collect_errors
 from tests.docs.follow import follow
 from tools.harness.repository import ROOT
 from tools.harness.site import serve_folder
-from wraft.web.builder import BuildError
-from wraft.web.builder.site import Options, build
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.site import Options, build
 
 
 @pytest.mark.nightly

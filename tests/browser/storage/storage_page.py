@@ -10,14 +10,15 @@ from unittest import SkipTest
 
 from js import deleteFiller, fill, localStorage
 
-from wraft.core import Journal, StorageInUse
+from wraft.core import Journal
+from wraft.core.errors import StorageInUse
 from wraft.core.interfaces import Storage
 from wraft.storage.indexeddb import (
     IndexedDbStorage,
     journal_name,
     this_browser,
 )
-from wraft.storage.indexeddb.storage import Done
+from wraft.storage.indexeddb._storage import Done
 from wraft.storage.localstorage import LocalStorage, local_area
 from wraft.testing.conformance import LossyStorageConformance, StorageConformance
 

@@ -46,7 +46,9 @@ def test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot(
     key = a.evaluate("location.hash")
     b, c = visit(own_browser.launch(), "b", key), visit(context, "c", key)
     for page in (a, b, c):
-        page.wait_for_function("raftStatus().voters.length == 3 && raftStatus().settled")
+        page.wait_for_function(
+            "raftStatus().voters.length == 3 && raftStatus().configuration.settled"
+        )
     flushed = b.evaluate("({...localStorage})")
 
     c.close()
@@ -60,7 +62,7 @@ def test_a_plain_page_keeps_a_write_that_a_killed_browser_forgot(
     blank.goto(f"http://b.localhost:{port}/blank.html")
     blank.evaluate("items => { localStorage.clear(); Object.assign(localStorage, items) }", flushed)
     b, c = visit(own_browser.context, "b", key), visit(context, "c", key)
-    c.wait_for_function("raftStatus().recovering_members.length || raftStatus().leader")
+    c.wait_for_function("raftStatus().recovery.recovering_members.length || raftStatus().leader")
     assert not c.evaluate("raftStatus().recovering"), "closing a tab is a clean shutdown"
 
     a = visit(context, "a", key)

@@ -86,7 +86,7 @@ await third.close()
 json.dumps([errors, refused, found.incarnation, found.record.decode()])
 """
 SIZE_OF_A_MISSING_DATABASE = """
-from wraft.storage.indexeddb.stored_clusters import _size
+from wraft.storage.indexeddb._stored_clusters import _size
 missing = journal_name(APP, CLUSTER_NAME, secrets.token_hex(8))
 json.dumps(await _size(this_browser(), missing))
 """

@@ -22,10 +22,10 @@ from pyodide.ffi import create_proxy, to_js
 from todo.page import app
 from todo.state import TodoState
 from wraft.core import Context, OutcomeUnknown, RaftError, Refused
-from wraft.core.state_machine.commands import commands_of
-from wraft.core.state_machine.introspection import apply_function
+from wraft.core._state_machine.commands import commands_of
+from wraft.core._state_machine.introspection import apply_function
+from wraft.web._shell.page.urls import parse_fragment
 from wraft.web.app import Commands, Person
-from wraft.web.page.urls import parse_fragment
 
 KEY = "0123456789abcdef" * 2
 COMMAND = reduce(operator.or_, (one.call_type for one in commands_of(TodoState).values()))

@@ -13,11 +13,11 @@ from wraft.transport.common import ConnectionSettings, PeerLost
 from wraft.transport.webrtc import (
     TransportEvent,
 )
-from wraft.transport.webrtc.browser import event_handlers
-from wraft.transport.webrtc.browser.transport import BrowserTransport
-from wraft.transport.webrtc.mesh.negotiation import SendBody
-from wraft.transport.webrtc.mesh.peers import Peering
-from wraft.transport.webrtc.signalling.signals import Body
+from wraft.transport.webrtc._browser import event_handlers
+from wraft.transport.webrtc._mesh.negotiation import SendBody
+from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._signalling.signals import Body
+from wraft.transport.webrtc.browser import BrowserTransport
 
 made_proxies: list[Any] = []
 

@@ -48,7 +48,7 @@ def test_a_restarted_member_replaces_its_old_link(
     restarted, other = windows[:2]
     # The old one is to stay away from the introducer, where the new one takes its place.
     restarted.run(
-        "from wraft.transport.webrtc.signalling import client\n"
+        "from wraft.transport.webrtc._signalling import client\n"
         "old, delay, client.LOST_DELAY = member, client.LOST_DELAY, 1e6"
     )
     try:
@@ -100,7 +100,7 @@ def test_an_invalid_candidate_is_ignored_and_an_invalid_sdp_is_a_failed_attempt(
     connect(windows[:2], introducer, key)
     one, two = windows[:2]
     one.run(
-        "from wraft.transport.webrtc.signalling.signals import Candidate, Offer\n"
+        "from wraft.transport.webrtc._signalling.signals import Candidate, Offer\n"
         f"peering = member.peering({two.node_id!r})\n"
         f"member.signal({two.node_id!r}, Candidate(peering.offer, '?'))"
     )
@@ -164,7 +164,7 @@ def test_connections_that_are_closed_while_they_are_made_are_freed_immediately(
     one.wait("member.state == 'joined'")
     one.run("import gc\ngc.collect()\ngc.disable()")
     one.run(
-        "from wraft.transport.webrtc.mesh import negotiation\n"
+        "from wraft.transport.webrtc._mesh import negotiation\n"
         "timeout, negotiation.CONNECT_TIMEOUT = negotiation.CONNECT_TIMEOUT, 0.004"
     )
     try:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from tests.browser.transport.conftest import Window
 from tests.unit.transport.keeper.keepers import Room
-from wraft.transport.keeper import frames
+from wraft.transport.keeper import _frames as frames
 
 pytestmark = [pytest.mark.slow, pytest.mark.both]
 

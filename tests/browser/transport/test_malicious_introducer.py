@@ -8,7 +8,7 @@ from tests.browser.malicious_introducer import Body, MaliciousIntroducer
 from tests.browser.transport.conftest import Window
 from tests.browser.transport.impostor import USELESS_SDP, Impostor
 from tools.harness.introducer import IntroducerProcess
-from wraft.transport.common.framing import WHOLE_BYTE
+from wraft.transport.common.unstable.framing import WHOLE_BYTE
 
 pytestmark = pytest.mark.slow
 
@@ -57,7 +57,7 @@ def test_without_authentication_the_impostor_gets_a_connection(
     one, two = windows[:2]
     one.open()
     one.run(
-        "from wraft.transport.webrtc.signalling.signals import Authenticator\n"
+        "from wraft.transport.webrtc._signalling.signals import Authenticator\n"
         "verify = Authenticator.verify\n"
         "Authenticator.verify = lambda self, sender, body: True"
     )

@@ -22,7 +22,7 @@ sys.path.insert(0, "/tmp")
 Path("/tmp/introducer_sockets.py").write_text({source!r})
 
 from introducer_sockets import SocketConformance
-from wraft.transport.webrtc.browser.mqtt import open_broker_socket
+from wraft.transport.webrtc._browser.mqtt import open_broker_socket
 
 class Suite(SocketConformance):
     def open_socket(self, cluster_key, owner):

@@ -15,7 +15,7 @@ from tests.chaos.members.window import Window
 from tests.chaos.plan import MemberKind
 from tools.harness.browsers import STORAGE_TYPES, ChromiumProcess
 from tools.harness.processes import descendants, send_signal
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 ARGUMENTS = (
     "--no-default-browser-check",

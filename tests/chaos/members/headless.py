@@ -25,14 +25,14 @@ from tests.headless.processes import init
 from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
 from wraft.core import Status
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.node.client.command_connection import CommandConnection
-from wraft.node.errors import ExitCode, RequestFailed
-from wraft.node.member import requests
-from wraft.node.member.state_loader import reference_of
-from wraft.node.service.control_socket import LocalConnector
+from wraft.core.keyvalue import KeyValue
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._errors import ExitCode, RequestFailed
+from wraft.node._member import requests
+from wraft.node._member.state_loader import reference_of
+from wraft.node._service.control_socket import LocalConnector
 from wraft.testing.linearizability import CompareAndSet, Put
-from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common import new_key
 
 T = TypeVar("T")
 

@@ -15,7 +15,7 @@ from unittest.mock import patch
 from tests.chaos.app.src.chaos.link_faults import LinkFaults
 from wraft.cli import main
 from wraft.core import Config
-from wraft.transport.webrtc.native.connection import NativeConnection
+from wraft.transport.webrtc._native.connection import NativeConnection
 
 
 def _read_input(link_faults: LinkFaults) -> None:
@@ -27,5 +27,5 @@ if __name__ == "__main__":
     arguments = (LinkFaults(NativeConnection),)
     threading.Thread(target=_read_input, args=arguments, daemon=True).start()
     config = partial(Config, voter_priority=int(os.environ["VOTER_PRIORITY"]))
-    with patch("wraft.node.cli.run.Config", config):
+    with patch("wraft.node._cli.run.Config", config):
         sys.exit(main())

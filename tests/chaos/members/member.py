@@ -10,7 +10,7 @@ from tests.chaos.app.src.chaos.link_faults import Blocked
 from tests.chaos.history import Operation
 from tests.chaos.plan import MemberKind
 from wraft.core import Status
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability
 
 OPERATION_SECONDS: Final = 5.0
 """The time that a member has to answer an operation."""

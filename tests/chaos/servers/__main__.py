@@ -21,8 +21,7 @@ from tools.harness.options import number
 from tools.harness.repository import ROOT
 from wraft.coordination import Cluster
 from wraft.node import Client
-from wraft.testing.linearizability.checker import Result, check
-from wraft.testing.linearizability.models import CounterModel
+from wraft.testing.linearizability import CounterModel, Result, check
 
 
 async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], None]) -> None:

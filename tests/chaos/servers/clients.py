@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from wraft.coordination import Cluster, Compacted, LeaseLost, Lock
 from wraft.core import NoLeader, OutcomeUnknown
-from wraft.testing.linearizability.operations import Recorder
+from wraft.testing.linearizability import Recorder
 
 EXPECTED = (NoLeader, OutcomeUnknown, LeaseLost)
 """What a call may raise during a fault. Any other error fails the run."""

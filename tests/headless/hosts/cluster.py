@@ -16,7 +16,7 @@ from tests.headless.hosts.network import TIMEOUT, Network
 from tests.headless.hosts.program import Program
 from tests.waiting import eventually
 from wraft.core import Status
-from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common import new_key
 
 MEMBER = Path(__file__).with_name("member.py")
 
@@ -145,7 +145,7 @@ class Cluster:
             indexes = {
                 index
                 for report in reports
-                for index in (report.status.last_log_index, report.status.applied_index)
+                for index in (report.status.log.last_index, report.status.applied_index)
             }
             return reports if len(indexes) == 1 else None
 

@@ -17,7 +17,7 @@ import msgspec
 from wraft.core import Config, Context, Node, RaftError
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.webrtc import IceServer, TransportEvent
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 
 class Values(msgspec.Struct):

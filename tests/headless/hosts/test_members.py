@@ -110,7 +110,7 @@ async def test_without_an_introducer_the_cluster_continues_and_a_restarted_membe
     await eventually(lost_introducer, "a member that cannot reach the introducer")
     status = (await leader.report()).status
     assert status.connected == ()
-    assert status.last_log_index > 0
+    assert status.log.last_index > 0
     for member in others:
         await member.commit(f"from {member.host}")
 

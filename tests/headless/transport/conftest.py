@@ -9,7 +9,7 @@ import pytest
 from tests.headless.transport.members import Member, connected
 from tests.unit.transport.common.leftovers import Leftovers
 from wraft import introducer
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 from wraft.transport.common import ConnectionSettings
 
 

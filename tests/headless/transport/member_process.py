@@ -17,7 +17,7 @@ from typing import Any
 from tests.headless.transport.members import digest, payload_of
 from wraft.transport.common import PeerLost
 from wraft.transport.webrtc import TransportEvent
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 ROOT = Path(__file__).resolve().parents[3]
 

@@ -9,11 +9,11 @@ from collections.abc import Callable
 from tests.waiting import eventually
 from wraft.transport.common import ConnectionSettings, PeerLost
 from wraft.transport.webrtc import TransportEvent
-from wraft.transport.webrtc.mesh.negotiation import SendBody
-from wraft.transport.webrtc.mesh.peers import Peering
-from wraft.transport.webrtc.native.connection import NativeConnection
-from wraft.transport.webrtc.native.transport import NativeTransport
-from wraft.transport.webrtc.signalling.signals import Body
+from wraft.transport.webrtc._mesh.negotiation import SendBody
+from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._native.connection import NativeConnection
+from wraft.transport.webrtc._signalling.signals import Body
+from wraft.transport.webrtc.native import NativeTransport
 
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""

@@ -11,11 +11,11 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft import introducer
 from wraft.core.interfaces import Transport
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 from wraft.testing.conformance import TransportConformance
 from wraft.transport.common import CombinedTransport
 from wraft.transport.tcp import TcpTransport
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 pytestmark = pytest.mark.slow
 

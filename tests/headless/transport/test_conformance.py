@@ -8,7 +8,7 @@ import pytest
 from wraft import introducer
 from wraft.core.interfaces import Transport
 from wraft.testing.conformance import TransportConformance
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 
 class TestNativeTransport(TransportConformance):

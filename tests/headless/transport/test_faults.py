@@ -12,15 +12,15 @@ from tests.unit.introducer.clients import Client
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 from wraft.transport.common import ConnectionFailed, ConnectionSettings
-from wraft.transport.common.cluster_key import room_id
+from wraft.transport.common.unstable.cluster_key import room_id
 from wraft.transport.webrtc import (
     IntroducerRejected,
     IntroducerState,
 )
-from wraft.transport.webrtc.signalling import client
-from wraft.transport.webrtc.signalling.signals import Offer
+from wraft.transport.webrtc._signalling import client
+from wraft.transport.webrtc._signalling.signals import Offer
 
 pytestmark = pytest.mark.slow
 

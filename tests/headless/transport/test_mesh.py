@@ -10,7 +10,7 @@ from tests.headless.transport.members import check_messages, connected, digest, 
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.webrtc.native.corrections import MAX_IN_FLIGHT
+from wraft.transport.webrtc._native.corrections import MAX_IN_FLIGHT
 
 pytestmark = pytest.mark.slow
 

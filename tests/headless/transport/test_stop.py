@@ -9,9 +9,9 @@ from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.members import Member, payload_of
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 pytestmark = pytest.mark.slow
 

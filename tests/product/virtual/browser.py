@@ -19,7 +19,7 @@ from tests.product.versions import Version
 from tests.product.virtual import network
 from tests.product.virtual.processes import CURRENT, Machine, Process
 from tests.product.world import Connectivity, Element
-from wraft.core import StorageInUse
+from wraft.core.errors import StorageInUse
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import MemberLock
@@ -170,7 +170,7 @@ class _Page(AppProcess):
         )
         if self.device.update_cache() and self._is_reload:
             self._request_update()
-        sys.modules["wraft.web.shell.shell"].start(json.dumps(self.device.settings), None, screens)
+        sys.modules["wraft.web._shell.shell"].start(json.dumps(self.device.settings), None, screens)
 
     def _request_update(self) -> str:
         is_current = self.device.update_cache()
@@ -382,8 +382,8 @@ def install() -> None:
         "js": Js(**{name: _Global(name) for name in names}),
         "pyodide.ffi": Js(create_proxy=_Proxy),
         "wraft_view": Js(mount=_Region.mount),
-        "wraft.web.runtime.pyodide_event_loop": Js(install=lambda: Js(use_ticker=_ignore)),
-        "wraft.transport.webrtc.browser.transport": Js(BrowserTransport=network.VirtualTransport),
+        "wraft.web._shell.runtime.pyodide_event_loop": Js(install=lambda: Js(use_ticker=_ignore)),
+        "wraft.transport.webrtc.browser": Js(BrowserTransport=network.VirtualTransport),
         "wraft.transport.keeper.browser": Js(
             BrowserKeeperTransport=network.VirtualKeeperTransport,
             BrowserPlatform=network.VirtualPlatform,
@@ -394,4 +394,4 @@ def install() -> None:
     patch(localstorage, "local_area", lambda: _page().device.area)
     patch(localstorage, "lock_member", _lock_member)
     patch(indexeddb, "this_browser", lambda: fake_browser(_page().device.databases))
-    importlib.import_module("wraft.web.shell.shell")
+    importlib.import_module("wraft.web._shell.shell")

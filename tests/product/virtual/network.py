@@ -12,15 +12,15 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 from tests.product.virtual.processes import CURRENT, RANDOM, Machine, Process
-from wraft.introducer.connection import ClientSocket
-from wraft.introducer.limits import Limits as IntroducerLimits
-from wraft.introducer.room_rules import Introducer
+from wraft.introducer import Limits as IntroducerLimits
+from wraft.introducer._connection import ClientSocket
+from wraft.introducer._room_rules import Introducer
 from wraft.keeper import KeeperServer, Limits
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.webrtc.mesh.peers import Peering
-from wraft.transport.webrtc.signalling.frames import SocketOwner
-from wraft.transport.webrtc.transport import MeshTransport
+from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._signalling.frames import SocketOwner
+from wraft.transport.webrtc._transport import MeshTransport
 
 _RETRANSMIT_AFTER = 0.5
 _GIVE_UP_AFTER = 30.0

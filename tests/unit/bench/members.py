@@ -17,9 +17,9 @@ from tests.waiting import eventually
 from wraft.core import Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.identity import Identity
-from wraft.web.shell.window_member import WindowMember
-from wraft.web.storage.cluster_store import ClusterStore
+from wraft.web._shell.identity import Identity
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
 
@@ -94,4 +94,8 @@ async def alone() -> AsyncIterator[Member]:
 
 def _is_settled(node: Node[Any], count: int) -> bool:
     status = node.status()
-    return len(status.voters) == count and not status.outgoing and status.leader is not None
+    return (
+        len(status.voters) == count
+        and not status.configuration.outgoing
+        and status.leader is not None
+    )

@@ -8,9 +8,9 @@ from bench.plan import Plan
 from bench.run import RunModel
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
-from wraft.core.config import Config
-from wraft.core.observability.events import Event
-from wraft.core.observability.status import Status
+from wraft.core import Config
+from wraft.core.events import Event
+from wraft.core.status import Status
 
 
 class Subject(Cluster):

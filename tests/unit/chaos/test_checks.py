@@ -13,7 +13,7 @@ from tests.chaos.history import Entry, Operation
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import Fault, FaultKind
 from tests.chaos.run import queue_losses
-from wraft.core.types import Role
+from wraft.core import Role
 from wraft.testing.linearizability import Get, Put, check
 
 LINEARIZABLE, LOST, QUEUE, TERM, STOPPED, EQUAL, HEALTHY = range(7)

@@ -23,8 +23,8 @@ from wraft.coordination import (
     LockLost,
 )
 from wraft.core import Node
-from wraft.core.journal.forced_recovery import force_new_cluster, restore_backup
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.recovery import force_new_cluster, restore_backup
 from wraft.node import Client
 
 
@@ -148,6 +148,6 @@ async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:
         await Cluster(node).put("a", "1")
     storage = await forced(storage)
     async with node_of(storage, Failing()) as node:
-        await eventually(lambda: "on_forced has raised" in (node.status().state_error or ""))
+        await eventually(lambda: "on_forced has raised" in (node.status().state.error or ""))
     async with node_of(storage) as node:
         assert await Cluster(node).get("a") == "1"

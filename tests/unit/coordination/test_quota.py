@@ -15,8 +15,9 @@ from tests.unit.coordination.state.rules import State
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination, Delete, Put
-from wraft.coordination.state import commands, sizes
-from wraft.core import Node, QuotaExceeded
+from wraft.coordination._state import commands, sizes
+from wraft.core import Node
+from wraft.core.errors import QuotaExceeded
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 QUOTA = 10_000
@@ -100,7 +101,9 @@ async def test_members_with_different_quotas_decide_alike() -> None:
         await fill(a, Cluster(a))
         b = await stack.enter_async_context(member(B, 2 * QUOTA, network))
         async with member(C, 0, network, storage) as c:
-            await eventually(lambda: len(c.status().voters) == 3 and c.status().settled)
+            await eventually(
+                lambda: len(c.status().voters) == 3 and c.status().configuration.settled
+            )
             await fill(b, Cluster(b))
             await a.admin.transfer_leadership(B)
             await fill(a, Cluster(a), 2 * QUOTA)

@@ -5,11 +5,11 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from tests.unit.core.support import Member
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.consensus.effects import OperationRequested, Output, PeersChanged, Received
-from wraft.core.types import CONFIGURATION, Index, NodeId, Role
-from wraft.core.wire.messages import ForwardedChange, MembersChange, OperationReply
+from wraft.core import Config, NodeId, Role
+from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._consensus.effects import OperationRequested, Output, PeersChanged, Received
+from wraft.core._types import CONFIGURATION, Index
+from wraft.core._wire.messages import ForwardedChange, MembersChange, OperationReply
 
 of = Configuration.of
 HEARTBEAT = Config().heartbeat_interval

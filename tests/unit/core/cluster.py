@@ -5,11 +5,9 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from typing import TypeAlias
 
 from tests.waiting import eventually
-from wraft.core.config import Config
+from wraft.core import Config, Node, NodeId, Role
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import NodeId, Role
 
 Member: TypeAlias = Node[KeyValue]
 
@@ -55,7 +53,7 @@ async def three(
             for name, storage in zip((A, B, C), stored, strict=True)
         ]
         await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
-        await eventually(lambda: not any(one.status().outgoing for one in members))
+        await eventually(lambda: not any(one.status().configuration.outgoing for one in members))
         await eventually(lambda: all(one.status().leader is not None for one in members))
         yield members
 

@@ -2,9 +2,9 @@
 
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._wire.messages import AppendEntries
 from wraft.core.errors import RaftError
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.wire.messages import AppendEntries
 
 UNREADABLE = encode_session_commands(SessionCommands("new", 1, 0, (b"\x81\xa4type\xa3new",)))
 

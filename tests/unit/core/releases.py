@@ -13,7 +13,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.state_machine.releases import FOLDER, extract
+from wraft.core._state_machine.releases import RELEASES, extract
 
 _STATE = """
 from msgspec import Struct
@@ -112,10 +112,10 @@ class Builds:
         :param fork: another release 2, from a merged branch
         """
         package = self.folder / f"generated_expenses_{next(self._numbers)}"
-        (package / FOLDER).mkdir(parents=True)
+        (package / RELEASES).mkdir(parents=True)
         for number, code in [*enumerate(history, 1), *([(2, fork)] if fork else [])]:
             code.write(package)
-            copy = package / FOLDER / f"r{number}_{sha256(repr(code).encode()).hexdigest()[:16]}"
+            copy = package / RELEASES / f"r{number}_{sha256(repr(code).encode()).hexdigest()[:16]}"
             (copy / package.name).mkdir(parents=True)
             for name, text in extract(f"{package.name}.state", package).items():
                 (copy / name).write_text(text)

@@ -6,20 +6,17 @@ from random import Random
 from msgspec.structs import replace
 
 from tests.unit.core.support import append, configured
-from wraft.core import Call
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Restored
-from wraft.core.consensus.raft import Raft
-from wraft.core.driver.driver import Driver
-from wraft.core.driver.durable_queue import DurableQueue
-from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.codec import decode_any_message, encode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core import Config, NodeId, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.log import Restored
+from wraft.core._consensus.raft import Raft
+from wraft.core._driver.driver import Driver
+from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._wire.codec import decode_any_message, encode_header, encode_message
+from wraft.core._wire.messages import (
     AnyMessage,
     AppendReply,
     DriverMessage,
@@ -27,7 +24,8 @@ from wraft.core.wire.messages import (
     Message,
     VoteReply,
 )
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.records import Incarnation
+from wraft.core.keyvalue import KeyValue
 
 Done = Callable[[Exception | None], None]
 
@@ -70,9 +68,7 @@ class Rig:
         self.on_pumped: Callable[[], None] = lambda: None
         """How often the pump has run."""
         self.state = state or KeyValue()
-        self.machine: StateMachine[Call[KeyValue, str | None], str | None] = StateMachine(
-            self.state, max_clients=max_clients
-        )
+        self.machine = StateMachine(self.state, max_clients=max_clients)
         self.proposals = Proposals.for_member(self.config, "me", first=1)
         self.queue = DurableQueue({}, self.machine, self.config, client="queue", first=1)
         configuration = configuration or Configuration.of(voters)

@@ -8,8 +8,8 @@ import pytest
 from msgspec.structs import asdict
 
 from tests.unit.core.support import Member
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.raft import Raft
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.raft import Raft
 
 
 def follower() -> Member:

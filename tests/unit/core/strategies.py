@@ -2,9 +2,9 @@
 
 from hypothesis import strategies as st
 
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.types import Entry
-from wraft.core.wire.messages import (
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._types import Entry
+from wraft.core._wire.messages import (
     Answer,
     AppendEntries,
     AppendReply,
@@ -28,7 +28,7 @@ from wraft.core.wire.messages import (
     TransferRequest,
     VoteReply,
 )
-from wraft.core.wire.records import Identity, Incarnation, Record, Step
+from wraft.core._wire.records import Identity, Incarnation, Record, Step
 
 numbers = st.integers(0, 2**62 - 1)
 names = st.text(max_size=20)

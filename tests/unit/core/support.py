@@ -10,15 +10,15 @@ from zlib import crc32
 
 import pytest
 
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.effects import Checkpoint, Input, Output, Persisted, Received, Write
-from wraft.core.consensus.log import Restored
-from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state import Leadership
-from wraft.core.types import COMMAND, CONFIGURATION, Entry, Index, NodeId, Role, Term
-from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
-from wraft.core.wire.records import RECORD_VERSION, Incarnation
+from wraft.core import Config, NodeId, Role
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.effects import Checkpoint, Input, Output, Persisted, Received, Write
+from wraft.core._consensus.log import Restored
+from wraft.core._consensus.raft import Raft
+from wraft.core._consensus.state import Leadership
+from wraft.core._types import COMMAND, CONFIGURATION, Entry, Index, Term
+from wraft.core._wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
+from wraft.core._wire.records import RECORD_VERSION, Incarnation
 
 M = TypeVar("M", bound=Message)
 
@@ -27,7 +27,7 @@ ABC = Configuration.of("abc")
 
 @contextmanager
 def lowered(**limits: int) -> Iterator[None]:
-    """Replace constants of ``wraft.core.config``, so that a test can reach them cheaply."""
+    """Replace constants of ``wraft.core._config``, so that a test can reach them cheaply."""
     with pytest.MonkeyPatch.context() as patch:
         for name, value in limits.items():
             users = [

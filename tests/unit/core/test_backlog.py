@@ -11,9 +11,9 @@ from msgspec.msgpack import encode
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core import Context, Refused, Role, command
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._wire.messages import AppendEntries, Forward, ForwardedProposal
 from wraft.core.errors import NondeterminismError
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.wire.messages import AppendEntries, Forward, ForwardedProposal
 from wraft.testing import Replica
 
 

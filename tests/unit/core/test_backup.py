@@ -6,10 +6,11 @@ import pytest
 
 from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
-from wraft.core import NoLeader, OperationRefused, UnsupportedVersion
-from wraft.core.journal.forced_recovery import force_new_cluster, restore_backup
+from wraft.core import NoLeader, OperationRefused
+from wraft.core.errors import UnsupportedVersion
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.recovery import force_new_cluster, restore_backup
 
 pytestmark = pytest.mark.anyio
 
@@ -57,8 +58,8 @@ async def test_a_restored_cluster_and_survivors_of_the_old_one_ignore_each_other
         await old.propose(KeyValue.put("old", ""))
         await new.propose(KeyValue.put("new", ""))
         assert (set(items(old)), set(items(new))) == ({"x", "old"}, {"x", "new"})
-        assert new.status().other_clusters[A].cluster == old.status().cluster
-        assert old.status().other_clusters[NEW].cluster == new.status().cluster
+        assert new.status().peers.other_clusters[A].cluster == old.status().cluster
+        assert old.status().peers.other_clusters[NEW].cluster == new.status().cluster
 
 
 async def test_a_restored_cluster_gives_its_data_and_metadata_to_new_members() -> None:

@@ -15,8 +15,9 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
-from wraft.core import Context, clients
-from wraft.core.clients import NodeThread
+from wraft.core import BlockingNode, Context, Node
+from wraft.core import _clients as clients
+from wraft.core._clients import NodeThread
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
@@ -25,9 +26,8 @@ from wraft.core.errors import (
     Stopped,
     TooLarge,
 )
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import BlockingNode, Node
-from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.real_clock
 
@@ -109,7 +109,7 @@ async def test_all_other_methods_can_be_called_as_well(node: Node[Sum]) -> None:
     index = await run_sync(
         node.blocking().call, lambda: node.admin.change_members(target_size=5, timeout=60)
     )
-    assert index == node.status().configuration_index
+    assert index == node.status().configuration.index
 
 
 async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:

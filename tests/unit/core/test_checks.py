@@ -6,14 +6,8 @@ from typing import Any
 
 import pytest
 
-from wraft.core.checks import (
-    check_flag,
-    check_methods,
-    check_names,
-    check_node_id,
-    check_number,
-)
-from wraft.core.config import Config
+from wraft.core import Config
+from wraft.core._checks import check_flag, check_methods, check_names, check_node_id, check_number
 from wraft.core.errors import InvalidConfig
 from wraft.core.interfaces import Journal
 

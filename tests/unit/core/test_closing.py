@@ -8,9 +8,10 @@ import pytest
 
 from tests.unit.core.test_keepers import CONFIG
 from tests.waiting import eventually
-from wraft.core import Context, Node, NoLeader, OperationRefused, StorageFailed
+from wraft.core import Context, Node, NoLeader, OperationRefused
+from wraft.core._types import CLOSED
+from wraft.core.errors import StorageFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.types import CLOSED
 
 
 class Notes(msgspec.Struct):

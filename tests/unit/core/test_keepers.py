@@ -10,25 +10,12 @@ import pytest
 from msgspec.structs import replace
 
 from tests.waiting import eventually
-from wraft.core import (
-    Config,
-    Context,
-    InvalidConfig,
-    Node,
-    NoLeader,
-    OperationRefused,
-    Removed,
-    Role,
-)
-from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
+from wraft.core import Config, Context, InvalidConfig, Node, NoLeader, OperationRefused, Role
+from wraft.core._keeper import Keeper, KeeperRequest, MemoryKeeperStorage
+from wraft.core._wire.codec import decode_any_message, decode_header, encode_header, encode_message
+from wraft.core.errors import Removed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.wire.codec import (
-    decode_any_message,
-    decode_header,
-    encode_header,
-    encode_message,
-)
+from wraft.core.recovery import force_new_cluster
 
 CONFIG = Config(
     heartbeat_interval=0.02,
@@ -166,7 +153,7 @@ async def test_a_keeper_compacts_its_log_and_a_newcomer_gets_its_snapshot() -> N
     async with people.visit("ann") as ann:
         for number in range(40):
             await ann.propose(f"item number {number}")
-        await eventually(lambda: stored.state.base_index == ann.status().snapshot_index)
+        await eventually(lambda: stored.state.base_index == ann.status().log.snapshot_index)
     assert len(stored.entries) < 10
     assert len(stored.chunks) == 1
     assert len(await people.add("bob", "last")) == 42
@@ -252,7 +239,7 @@ async def test_a_member_that_has_seen_more_repairs_a_keeper_that_was_rolled_back
     people.keepers[0].storage = backup
     async with people.visit("ann") as ann:
         await ann.propose("fourth")
-        assert "lost committed entries" in ann.status().incompatible["@0"]
+        assert "lost committed entries" in ann.status().peers.incompatible["@0"]
     assert list(backup.entries) == list(range(1, backup.state.last_index + 1))
     assert await people.add("bob", "last") == ["first", "second", "third", "fourth", "last"]
 

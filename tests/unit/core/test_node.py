@@ -12,17 +12,14 @@ import pytest
 from tests.unit.core.cluster import A, B, C, Member, items, leader_of, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
-from wraft.core import OutcomeUnknown
-from wraft.core.config import Config
+from wraft.core import Config, Node, NodeId, OutcomeUnknown, Role
 from wraft.core.errors import (
     InvalidConfig,
     JournalDamaged,
     Stopped,
 )
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import NodeId, Role
 
 
 class CountingTransport(MemoryTransport):

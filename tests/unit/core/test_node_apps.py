@@ -7,7 +7,8 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import QUICK, A, B
 from tests.waiting import eventually
-from wraft.core import Context, Node, Stopped, WrongApp
+from wraft.core import Context, Node, Stopped
+from wraft.core.errors import WrongApp
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 pytestmark = pytest.mark.anyio
@@ -52,7 +53,7 @@ async def test_a_member_of_another_app_stops_and_the_cluster_does_not_change() -
                 await game.propose(5)
             after = shop.status()
         assert (after.commit_index, after.learners) == (before.commit_index, ())
-        assert (after.incompatible, after.error) == ({}, None)
+        assert (after.peers.incompatible, after.error) == ({}, None)
         assert await shop.propose(1) == 2
 
 
@@ -61,8 +62,8 @@ async def test_an_empty_cluster_does_not_yield_to_one_of_another_app() -> None:
     async with member(Shop(), A, network, bootstrap=True) as shop:
         await shop.propose(1)
         async with member(Game(), B, network, bootstrap=True) as game:
-            await eventually(lambda: A in game.status().incompatible)
-            assert game.status().incompatible[A].startswith('it belongs to the app "Shop"')
+            await eventually(lambda: A in game.status().peers.incompatible)
+            assert game.status().peers.incompatible[A].startswith('it belongs to the app "Shop"')
             assert (await game.propose(5), await shop.propose(1)) == (5, 2)
 
 

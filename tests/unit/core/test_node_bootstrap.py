@@ -6,11 +6,11 @@ import pytest
 
 from tests.unit.core.cluster import A, B, C, items, member
 from tests.waiting import eventually
-from wraft.core import StorageFailed, prepare_bootstrap
-from wraft.core.errors import OperationRefused
+from wraft.core import prepare_bootstrap
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core.errors import OperationRefused, StorageFailed
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.timeline import Contents, Timeline
 
 
 async def test_a_cluster_is_started_once_and_survives_restarts() -> None:

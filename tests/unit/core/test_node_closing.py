@@ -12,15 +12,15 @@ from anyio.to_thread import run_sync
 
 from tests.unit.core.cluster import B, Member, leader_of, member, three
 from tests.waiting import eventually
+from wraft.core import Role
 from wraft.core.errors import (
     NoLeader,
     OutcomeUnknown,
     RaftError,
     Stopped,
 )
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import Role
 
 PUT = KeyValue.put("k", "v")
 

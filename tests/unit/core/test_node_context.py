@@ -12,10 +12,10 @@ from tests.unit.core.cluster import QUICK, A, B, C
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
 from wraft.core import CommandFailed, Context, InvalidConfig, Node, Refused, command
-from wraft.core.clients import Proposals
+from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.state_machine import StateMachine
 
 pytestmark = pytest.mark.anyio
 
@@ -37,7 +37,9 @@ async def test_three_members_play_a_round(caplog: pytest.LogCaptureFixture) -> N
             await stack.enter_async_context(member(name, now, transport=network.transport()))
             for name, now in ((A, NOON), (B, NOON - 1e8), (C, NOON - 1e8))
         ]
-        await eventually(lambda: len(a.status().voters) == 3 and not a.status().outgoing)
+        await eventually(
+            lambda: len(a.status().voters) == 3 and not a.status().configuration.outgoing
+        )
         for node in nodes:
             assert assert_type(await node.propose(Table.sit()), Player) == Player()
         with pytest.raises(Refused, match=r"^You cannot play this card now\.$"):

@@ -8,15 +8,14 @@ import pytest
 from tests.unit.core.cluster import QUICK, A, Member, items
 from tests.unit.core.storages import LossyStorage
 from tests.waiting import eventually
+from wraft.core import Node, NodeId
+from wraft.core._journal.records import restore
+from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Superseded
 from wraft.core.interfaces import Journal
-from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.core.journal.records import restore
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import NodeId
-from wraft.core.wire.records import Incarnation
+from wraft.core.recovery import force_new_cluster
 
 
 class Fencing(MemoryTransport):

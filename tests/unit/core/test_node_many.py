@@ -10,9 +10,9 @@ from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, C
 from tests.unit.core.support import lowered
 from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome, decode_session_commands
-from wraft.core.wire.messages import APPLIED, EXPIRED, Answer
+from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._wire.messages import APPLIED, EXPIRED, Answer
+from wraft.core.keyvalue import KeyValue
 
 
 async def test_a_command_that_fails_does_not_stop_the_others() -> None:

@@ -22,6 +22,7 @@ from tests.unit.core.cluster import (
     three,
 )
 from tests.waiting import eventually
+from wraft.core import Role
 from wraft.core.errors import (
     InvalidConfig,
     NoLeader,
@@ -31,9 +32,8 @@ from wraft.core.errors import (
     Stopped,
     StorageFailed,
 )
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import Role
 
 D = "d" * 16
 NO_ELECTIONS = replace(QUICK, election_timeout=5000.0)
@@ -67,9 +67,9 @@ async def test_a_follower_can_replace_a_member() -> None:
         removed = others(members[:3], follower)[0]
         remaining = others(members, removed)
         await follower.admin.change_members(replace={removed.node_id: D})
-        await eventually(lambda: all(one.status().settled for one in remaining))
+        await eventually(lambda: all(one.status().configuration.settled for one in remaining))
         assert all(D in one.status().voters for one in remaining)
-        assert all(one.status().tombstones == (removed.node_id,) for one in remaining)
+        assert all(one.status().configuration.tombstones == (removed.node_id,) for one in remaining)
         await eventually(lambda: removed.status().stopped_by(Removed))
         with pytest.raises(Removed):
             await removed.propose(KeyValue.put("k", "w"))
@@ -104,7 +104,7 @@ async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised()
         follower = follower_of(members)
         demoted = others(others(members, follower), leader_of(members))[0]
         await follower.admin.change_members(demote=[demoted.node_id])
-        assert follower.status().target_size == 2
+        assert follower.status().configuration.target_size == 2
         await eventually(lambda: demoted.status().role is Role.LEARNER)
         await demoted.admin.change_members(target_size=3)
         await eventually(lambda: demoted.status().role is not Role.LEARNER)
@@ -217,7 +217,7 @@ async def without_elections() -> AsyncIterator[tuple[AsyncExitStack, list[Member
             for name in (B, C, A)
         ][::-1]
         await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
-        await eventually(lambda: all(one.status().settled for one in members))
+        await eventually(lambda: all(one.status().configuration.settled for one in members))
         yield leader, members
 
 
@@ -237,7 +237,7 @@ async def test_a_cancelled_leader_transfers_its_role_too() -> None:
         with anyio.CancelScope() as scope:
             async with member(network=network, bootstrap=True, config=NO_ELECTIONS) as leader:
                 await eventually(lambda: len(leader.status().voters) == 3)
-                await eventually(lambda: leader.status().settled)
+                await eventually(lambda: leader.status().configuration.settled)
                 scope.cancel()
                 await anyio.sleep_forever()
         await eventually(lambda: has_leader([second, third]))
@@ -280,9 +280,9 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
                 network.disconnect(one.node_id, other.node_id)
         await eventually(lambda: isolated.status().leader is None)
         isolated.admin.survey_logs()
-        await eventually(lambda: D in isolated.status().log_summaries)
-        summary = isolated.status().log_summaries[D]
-        assert summary.last_log_index == learner.status().last_log_index
+        await eventually(lambda: D in isolated.status().recovery.log_summaries)
+        summary = isolated.status().recovery.log_summaries[D]
+        assert summary.last_log_index == learner.status().log.last_index
 
 
 async def test_a_halted_member_disconnects_and_shows_its_state() -> None:

@@ -6,17 +6,17 @@ import pytest
 
 from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.waiting import eventually
-from wraft.core.journal.forced_recovery import force_new_cluster
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.recovery import force_new_cluster
 
 pytestmark = pytest.mark.anyio
 
 
 async def see_other_cluster(here: Member, there: Member) -> None:
     """``here`` knows that ``there`` is in another cluster, and does not count it as a member."""
-    await eventually(lambda: there.node_id in here.status().other_clusters)
-    found = here.status().other_clusters[there.node_id]
+    await eventually(lambda: there.node_id in here.status().peers.other_clusters)
+    found = here.status().peers.other_clusters[there.node_id]
     assert found.cluster == there.status().cluster != here.status().cluster
     assert found.voters == 1
     await eventually(lambda: here.status().learners == ())
@@ -78,7 +78,7 @@ async def test_a_member_of_one_restore_does_not_follow_another_restore_of_that_b
         await leader.propose(KeyValue.put("x", "second"))
         assert follower.status().cluster != leader.status().cluster
         network.connect(A, B)
-        await eventually(lambda: B in leader.status().other_clusters)
+        await eventually(lambda: B in leader.status().peers.other_clusters)
         assert follower.status().leader is None
 
 
@@ -90,4 +90,4 @@ async def test_a_member_of_one_cluster_joins_the_other_with_an_empty_storage() -
         async with member(C, network=network) as new:
             await eventually(lambda: items(new) == {"x": "one"})
             assert new.status().cluster == one.status().cluster
-            assert one.status().other_clusters == {}
+            assert one.status().peers.other_clusters == {}

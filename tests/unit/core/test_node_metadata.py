@@ -11,14 +11,14 @@ from msgspec.structs import replace
 from tests.unit.core.changes import settled
 from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
 from tests.waiting import eventually
-from wraft.core.consensus.effects import OperationRequested, Received
-from wraft.core.driver.audit import Audit
+from wraft.core._consensus.effects import OperationRequested, Received
+from wraft.core._driver.audit import Audit
+from wraft.core._types import MAX_METADATA_BYTES
+from wraft.core._wire.messages import STALE, ForwardedChange, MembersChange
 from wraft.core.errors import InvalidConfig, OperationRefused
-from wraft.core.journal.forced_recovery import force_new_cluster
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import MAX_METADATA_BYTES
-from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
+from wraft.core.recovery import force_new_cluster
 
 CONFIG = replace(QUICK, trailing_entries=1)
 
@@ -140,7 +140,7 @@ async def test_metadata_outlasts_a_restart_a_snapshot_and_a_forcing(lines: Lines
         (forced,) = lines()
         assert forced.endswith(f"by 'bob' through {A}: forced a new cluster, generation 1")
         node.admin.take_snapshot()
-        await eventually(lambda: node.status().first_log_index > 4)
+        await eventually(lambda: node.status().log.first_index > 4)
         async with member(B, network=network, config=CONFIG) as new:
             await eventually(lambda: new.admin.metadata == {"x": b"1"})
             (line,) = (line for line in lines() if "in a snapshot" in line)

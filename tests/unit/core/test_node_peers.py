@@ -1,10 +1,9 @@
 """A node whose transport connects only to the peers that it needs."""
 
 from tests.unit.core.cluster import QUICK, A
+from wraft.core import Node, NodeId
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import NodeId
 
 
 class Selective:

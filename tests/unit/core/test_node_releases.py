@@ -16,12 +16,12 @@ from tests.unit.core.releases import Builds, Code, builds_in, data_of
 from tests.unit.core.test_keepers import CONFIG, People
 from tests.waiting import eventually
 from wraft.core import Node, Refused, Viewer, prepare_bootstrap
+from wraft.core._state_machine.releases import releases_of
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core._types import CLOSED
 from wraft.core.errors import MissingRelease
-from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.releases import releases_of
-from wraft.core.state_machine.timeline import Contents, Timeline
-from wraft.core.types import CLOSED
+from wraft.core.recovery import force_new_cluster
 
 ONE = Code()
 TWO = Code(earliest=2000)
@@ -135,7 +135,7 @@ async def test_no_edit_changes_existing_data(builds: Builds, seed: int, has_keep
         for name in ["away", "new"] if has_keeper else ["ann", "away", "new"]:
             node = await stack.enter_async_context(devices.open(name, app))
             await enter(node, getattr(app, history[-1].delete)(-1))
-            assert (data_of(node.state), node.status().state_error) == (data, None)
+            assert (data_of(node.state), node.status().state.error) == (data, None)
     if has_keeper and not has_snapshots:
         viewer = Viewer(app())
         viewer.apply(devices.keepers[0].storage.entries_from(1))
@@ -147,9 +147,9 @@ async def test_an_older_member_stops_at_the_switch_and_says_why(builds: Builds) 
     async with devices.open("ann", builds.build(ONE)) as ann:
         await enter_three(ann)
         async with devices.open("ben", two) as ben:
-            await eventually(lambda: ann.status().missing_release == 2)
+            await eventually(lambda: ann.status().state.missing_release == 2)
             assert "uses release 2 of the app, which this program lacks" in str(
-                ann.status().state_error
+                ann.status().state.error
             )
             assert data_of(ann.state) == THREE
             assert await enter(ben, two.save("Tea")) == 4  # The only voter still leads.
@@ -198,7 +198,7 @@ async def test_other_code_is_not_mistaken_for_the_release(
     async with devices.open("ann", two) as ann:
         await enter(ann, two.delete(-1))
         async with devices.open("bot", builds.build(*history, running=running)) as bot:
-            assert advice in await eventually(lambda: bot.status().state_error)
+            assert advice in await eventually(lambda: bot.status().state.error)
         assert await enter(ann, two.save("Tea")) == 4
 
 
@@ -227,8 +227,8 @@ async def test_a_later_release_repairs_a_migration_that_has_failed(builds: Build
         await devices.keep(ann)
         await enter_three(ann)
         async with devices.open("ben", builds.build(ONE, BROKEN)) as ben:
-            assert "KeyError('oops')" in await eventually(lambda: ben.status().state_error)
-            assert not ben.status().missing_release
+            assert "KeyError('oops')" in await eventually(lambda: ben.status().state.error)
+            assert not ben.status().state.missing_release
     async with devices.open("ben", fixed) as ben:
         assert await enter(ben, fixed.save("Tea")) == 4
         assert data_of(ben.state)[0][:2] == THREE[0]
@@ -245,7 +245,9 @@ async def test_a_migration_that_fails_only_at_the_switch_loses_nothing(builds: B
             await eventually(lambda: "ben" in ann.status().learners)
         await enter_three(ann)
         async with devices.open("ben", two) as ben:  # It has only the empty list so far.
-            await eventually(lambda: ann.status().missing_release and ben.status().state_error)
+            await eventually(
+                lambda: ann.status().state.missing_release and ben.status().state.error
+            )
     async with devices.open("ann", three) as ann:
         assert isinstance(await enter(ann, three.save("Typo", 26)), Refused)
         assert data_of(ann.state) == THREE
@@ -263,7 +265,7 @@ async def test_a_command_or_timer_that_the_new_release_lacks_halts_nobody(builds
             with pytest.raises(Refused, match="from another version of the app"):
                 await ben.propose(one.delete(1))
         await anyio.sleep(1001)
-        assert (data_of(ann.state), ann.status().state_error) == (THREE, None)
+        assert (data_of(ann.state), ann.status().state.error) == (THREE, None)
 
 
 async def test_a_release_is_imported_only_if_the_log_needs_it(builds: Builds) -> None:

@@ -13,20 +13,14 @@ from msgspec import Struct
 from tests.unit.core.cluster import QUICK
 from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
-from wraft.core import (
-    Context,
-    CorruptState,
-    Node,
-    Refused,
-    StateFailed,
-    Stopped,
-    command,
-)
-from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.core.journal.records import restore
+from wraft.core import Context, Node, Refused, Stopped, command
+from wraft.core._journal.records import restore
+from wraft.core._state_machine.releases import releases_of
+from wraft.core._types import Entry
+from wraft.core.errors import StateFailed
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.releases import releases_of
-from wraft.core.types import Entry
+from wraft.core.recovery import force_new_cluster
+from wraft.core.status import CorruptState
 
 RECORDED = 2 * QUICK.compare_interval
 """Seconds after which a change has its record."""
@@ -168,7 +162,7 @@ async def titles(node: Node[Any]) -> list[str]:
 
 async def mismatch(node: Node[Any]) -> str:
     await eventually(lambda: node.status().comparison.replay_differs)
-    return str(node.status().state_error)
+    return str(node.status().state.error)
 
 
 @pytest.mark.parametrize("crashes", [False, True])
@@ -180,7 +174,7 @@ async def test_a_replay_that_differs_leaves_the_stored_data_alone(
     await site.write(keepers=keepers, crashes=crashes)
     for _ in range(2):
         async with site.run(Validating()) as node:
-            error = str(node.status().state_error)
+            error = str(node.status().state.error)
             assert f"replaying entries 1 to {len(site.log)} does not reproduce" in error
             assert "start the program that wrote it" in error
             with pytest.raises(StateFailed):
@@ -274,7 +268,7 @@ async def test_a_replay_is_checked_after_a_crash_under_constant_load() -> None:
         words = (await mismatch(ann)).split()
     assert int(words[2]) <= typo <= int(words[4])
     async with site.run(Expenses()) as ann:
-        assert ann.status().state_error is None
+        assert ann.status().state.error is None
 
 
 @pytest.mark.parametrize("edited, healthy", [("ann", "ben"), ("ben", "ann")])
@@ -287,7 +281,7 @@ async def test_a_healthy_member_repairs_one_whose_replay_differs(edited: str, he
     async with site.run(Validating(), edited) as node, site.run(Expenses(), healthy) as other:
         await mismatch(node)
         assert await titles(other) == ["Typo", "Hotel"]
-        await eventually(lambda: node.status().state_error is None)
+        await eventually(lambda: node.status().state.error is None)
         assert await titles(node) == await titles(other) == ["Typo", "Hotel"]
         (copy,) = site.kept
         assert (copy.mismatch, copy.mismatch.members) == (
@@ -295,7 +289,7 @@ async def test_a_healthy_member_repairs_one_whose_replay_differs(edited: str, he
             (edited,),
         )
     async with site.run(Validating(), edited) as node:
-        assert (node.state.items, node.status().state_error) == (other.state.items, None)
+        assert (node.state.items, node.status().state.error) == (other.state.items, None)
 
 
 async def test_if_every_replay_differs_accepting_one_is_enough() -> None:
@@ -308,7 +302,7 @@ async def test_if_every_replay_differs_accepting_one_is_enough() -> None:
         assert await mismatch(ann) == await mismatch(ben)
         ben.admin.take_snapshot(accept_replay=True)
         assert await titles(ben) == ["Wrong"]
-        await eventually(lambda: ann.status().state_error is None)
+        await eventually(lambda: ann.status().state.error is None)
     async with site.run(Validating()) as ann, site.run(Validating(), "ben") as ben:
         assert await titles(ann) == await titles(ben) == ["Wrong"]
 

@@ -21,9 +21,12 @@ from tests.unit.core.cluster import (
 )
 from tests.unit.core.support import lowered
 from tests.waiting import eventually
-from wraft.core import Context
-from wraft.core.config import Config
-from wraft.core.driver.proposals import Proposals
+from wraft.core import Config, Context, Node, Role
+from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._wire.codec import encode_message
+from wraft.core._wire.messages import APPLIED, FAILED, Answer, ForwardReply
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
@@ -32,14 +35,8 @@ from wraft.core.errors import (
     Stopped,
     StorageFailed,
 )
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Role
-from wraft.core.wire.codec import encode_message
-from wraft.core.wire.messages import APPLIED, FAILED, Answer, ForwardReply
 
 
 class Sum(Struct):

@@ -8,13 +8,12 @@ from msgspec.structs import replace
 
 from tests.unit.core.cluster import QUICK, A, items, leader_of, member, three
 from tests.waiting import eventually
-from wraft.core import Context
+from wraft.core import Context, Node
+from wraft.core._journal.records import restore
 from wraft.core.errors import Stopped
 from wraft.core.interfaces import Journal
-from wraft.core.journal.records import restore
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.state_machine.keyvalue import KeyValue
 
 SMALL = replace(QUICK, snapshot_entries=20, trailing_entries=5)
 
@@ -51,7 +50,7 @@ async def test_a_member_far_behind_catches_up_while_others_write() -> None:
         for number in range(100):
             await leader_of(here).propose(KeyValue.put(str(number), "x"))
         behind = away.status().applied_index
-        assert leader_of(here).status().first_log_index > behind + 1
+        assert leader_of(here).status().log.first_index > behind + 1
         caught_up = anyio.Event()
 
         async def write() -> None:
@@ -65,7 +64,7 @@ async def test_a_member_far_behind_catches_up_while_others_write() -> None:
             for one in here:
                 network.connect(away.node_id, one.node_id)
             await eventually(lambda: len(items(away)) > 100)
-            assert away.status().snapshot_index > behind
+            assert away.status().log.snapshot_index > behind
             caught_up.set()
         await eventually(lambda: all(items(one) == items(away) for one in here))
 
@@ -76,7 +75,7 @@ async def test_take_snapshot_replaces_the_journal() -> None:
         await node.propose(KeyValue.put("k", "1"))
         node.admin.take_snapshot()
         assert storage.records == []
-        assert node.status().snapshot_index == node.status().applied_index
+        assert node.status().log.snapshot_index == node.status().applied_index
     with pytest.raises(Stopped, match="cannot take a snapshot"):
         node.admin.take_snapshot()
 

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
 from wraft.core.errors import OperationRefused
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 
 pytestmark = pytest.mark.anyio
 
@@ -29,11 +29,11 @@ async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majorit
         member(A, storage=storage, network=network) as one,
         member(NEW, network=network) as new,
     ):
-        await eventually(lambda: new.status().peers_in_cluster == (A,))
+        await eventually(lambda: new.status().peers.in_cluster == (A,))
         before, copy = new.status(), KeyValue()
         index, _ = await new.admin.fetch_state(A, copy)
         assert copy.items == {"x": "committed"}
-        assert index == one.status().commit_index < one.status().last_log_index
+        assert index == one.status().commit_index < one.status().log.last_index
         assert (new.status(), items(new)) == (before, {})
 
 

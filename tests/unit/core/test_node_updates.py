@@ -10,8 +10,7 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
-from wraft.core import Context
-from wraft.core.config import Config
+from wraft.core import Config, Context, Node, Role
 from wraft.core.errors import (
     ClusterVersionTooLow,
     OutcomeUnknown,
@@ -19,8 +18,6 @@ from wraft.core.errors import (
 )
 from wraft.core.interfaces import State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.types import Role
 
 pytestmark = pytest.mark.anyio
 
@@ -118,7 +115,7 @@ class Cluster:
         """Wait until all members know this version and a leader."""
         await eventually(
             lambda: all(
-                (status := node.status()).state_version == version
+                (status := node.status()).state.version == version
                 and len(status.voters) == 3
                 and status.leader is not None
                 for node in self.nodes.values()
@@ -126,7 +123,7 @@ class Cluster:
         )
 
     def is_blocked(self, name: str) -> bool:
-        return self.nodes[name].status().state_error is not None
+        return self.nodes[name].status().state.error is not None
 
     def totals(self) -> list[int]:
         return [node.state.total for node in self.nodes.values()]
@@ -213,8 +210,8 @@ async def test_an_outdated_member_keeps_storing_and_voting() -> None:
     async with running(New) as cluster:
         await cluster.nodes[A].propose(Add(1))
         old = await cluster.start(C, Old())
-        await eventually(lambda: old.status().state_error is not None)
-        assert "update this member" in str(old.status().state_error)
+        await eventually(lambda: old.status().state.error is not None)
+        assert "update this member" in str(old.status().state.error)
         assert old.status().error is None
         with pytest.raises(StateFailed, match="update this member"):
             await old.read(lambda state: state.total)
@@ -224,6 +221,6 @@ async def test_an_outdated_member_keeps_storing_and_voting() -> None:
         await cluster.stop(B)
         assert await cluster.nodes[A].propose(Double()) == 6
         assert cluster.nodes[A].status().role is Role.LEADER
-        assert cluster.nodes[A].status().outdated_members == (C,)
+        assert cluster.nodes[A].status().state.outdated_members == (C,)
         await cluster.start(C, New())
         assert await cluster.nodes[C].read(lambda state: state.total) == 6

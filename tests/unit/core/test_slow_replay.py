@@ -13,9 +13,9 @@ from msgspec import Struct
 from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, Refused, command
+from wraft.core._state_machine.releases import releases_of
+from wraft.core._state_machine.stored import StateDecoder
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.releases import releases_of
-from wraft.core.state_machine.stored import StateDecoder
 from wraft.testing import Replica
 
 COUNT = 101
@@ -116,7 +116,7 @@ async def test_a_keeper_has_few_slow_commands_for_pages_and_viewers(load: Load) 
         await people.keep(ann)
         await load(ann)
         kept = people.keepers[0].storage
-        await eventually(lambda: kept.state.base_index == ann.status().snapshot_index > 0)
+        await eventually(lambda: kept.state.base_index == ann.status().log.snapshot_index > 0)
     RUNS.clear()
     async with member("newcomer", people.network, MemoryStorage()) as newcomer:
         assert await newcomer.read(lambda work: work.done) == ann.state.done

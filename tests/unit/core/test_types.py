@@ -1,11 +1,11 @@
 import pytest
 
-from wraft.core.types import (
+from wraft.core import name_of
+from wraft.core._types import (
     MAX_GENERATION_LEAP,
     MAX_TERM_LEAP,
     generation_of,
     is_plausible_term,
-    name_of,
     next_generation,
 )
 

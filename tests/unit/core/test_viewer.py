@@ -6,12 +6,13 @@ from msgspec import Struct
 
 from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
-from wraft.core import Context, Node, UnsupportedVersion, Viewer, WrongApp, command
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.log import Snapshot
+from wraft.core import Context, Node, Viewer, command
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.log import Snapshot
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import CONFIGURATION, NOOP, Entry
+from wraft.core.errors import UnsupportedVersion, WrongApp
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import CONFIGURATION, NOOP, Entry
 
 
 class Dice(Struct):

@@ -29,7 +29,7 @@ async def test_two_people_work_together_after_more_visitors_than_places() -> Non
     assert status.voters == ("@0",)
     assert len(status.learners) == SMALL.max_members - 1
     assert {"yan", "zoe"} <= set(status.learners)
-    assert not status.tombstones
+    assert not status.configuration.tombstones
 
 
 @pytest.mark.parametrize("is_kept", [False, True])

@@ -1,10 +1,10 @@
 """A thrifty leader, and the entries that it sends to each peer."""
 
 from tests.unit.core.support import Member, leadership_of, replicated
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Proposed
-from wraft.core.types import Index, NodeId
+from wraft.core import Config, NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Proposed
+from wraft.core._types import Index
 
 THRIFTY = Config(thrifty_delay=0.005)
 DELAY = THRIFTY.thrifty_delay

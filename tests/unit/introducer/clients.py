@@ -13,7 +13,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed
 
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, joined, signal
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 
 TIMEOUT = 60
 """Seconds until a test that waits in vain fails."""

@@ -13,7 +13,7 @@ from typing import Any
 from websockets.asyncio.client import ClientConnection, connect
 
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, signal
-from wraft.introducer.websocket_server import Server
+from wraft.introducer import Server
 
 Attack = Callable[[Server, dict[str, str]], Awaitable[None]]
 """Takes the server, and the headers that a proxy adds for this client."""

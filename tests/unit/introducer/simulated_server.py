@@ -4,10 +4,10 @@ import json
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from wraft.introducer.connection import ClientSocket
-from wraft.introducer.limits import Limits
-from wraft.introducer.room_rules import Introducer
-from wraft.transport.common.signalling import IceServer
+from wraft.introducer import Limits
+from wraft.introducer._connection import ClientSocket
+from wraft.introducer._room_rules import Introducer
+from wraft.transport.common.unstable.signalling import IceServer
 
 ROOM, OTHER_ROOM = "a" * 64, "b" * 64
 ANN, BOB, CLEO = "a" * 16, "b" * 16, "c" * 16

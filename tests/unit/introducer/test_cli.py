@@ -21,7 +21,7 @@ from websockets.typing import Origin
 from tests.unit.introducer.clients import TIMEOUT
 from tests.unit.introducer.simulated_server import ANN, join
 from wraft.cli import main
-from wraft.introducer.ice_servers import turn_password
+from wraft.introducer._ice_servers import turn_password
 
 pytestmark = pytest.mark.real_clock
 

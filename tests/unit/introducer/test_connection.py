@@ -1,8 +1,8 @@
 import pytest
 
-from wraft.introducer import connection as module
-from wraft.introducer.connection import ClientSocket, Service, Waiting
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
+from wraft.introducer import _connection as module
+from wraft.introducer._connection import ClientSocket, Service, Waiting
 
 
 def test_if_much_waits_for_all_together_only_those_with_little_get_more(

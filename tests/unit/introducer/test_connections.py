@@ -4,8 +4,9 @@ from collections import Counter
 from random import Random
 
 from tests.unit.introducer.simulated_server import SMALL, SimulatedServer, refusal
-from wraft.introducer.connection import ClientSocket, Connections, Service
-from wraft.introducer.limits import AddressUse, Limits
+from wraft.introducer import Limits
+from wraft.introducer._connection import ClientSocket, Connections, Service
+from wraft.introducer._limits import AddressUse
 
 LIMITS = Limits()
 

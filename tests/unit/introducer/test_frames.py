@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.introducer.simulated_server import ANN, BOB, join, signal
-from wraft.introducer.frames import (
+from wraft.introducer._frames import (
     MAX_BODY_DEPTH,
     Code,
     Join,
@@ -16,7 +16,7 @@ from wraft.introducer.frames import (
     decode,
     encode,
 )
-from wraft.transport.common.signalling import RelayedSignal
+from wraft.transport.common.unstable.signalling import RelayedSignal
 
 
 def refused_code(frame: bytes | dict[str, Any]) -> Code:

@@ -9,9 +9,9 @@ from websockets.http11 import Request, Response
 
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
-from wraft.introducer.handshake import Download, Handshake, Visitor
-from wraft.introducer.limits import Limits
-from wraft.introducer.room_rules import Introducer
+from wraft.introducer import Limits
+from wraft.introducer._handshake import Download, Handshake, Visitor
+from wraft.introducer._room_rules import Introducer
 
 pytestmark = pytest.mark.real_clock
 

@@ -13,7 +13,7 @@ from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB, left, signal
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
 
 pytestmark = pytest.mark.real_clock
 

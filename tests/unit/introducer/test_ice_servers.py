@@ -1,7 +1,8 @@
 import pytest
 
-from wraft.introducer.ice_servers import IceServers, turn_password
-from wraft.transport.common.signalling import IceServer
+from wraft.introducer import IceServers
+from wraft.introducer._ice_servers import turn_password
+from wraft.transport.common.unstable.signalling import IceServer
 
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 

@@ -14,7 +14,7 @@ from tests.unit.introducer.hostile_clients import ATTACKS, Attack
 from tests.unit.introducer.simulated_server import ANN, BOB, signal
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.introducer.metrics import Counts
+from wraft.introducer._metrics import Counts
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -2,7 +2,8 @@ from typing import Any
 
 import pytest
 
-from wraft.introducer.limits import Limits, TokenBucket
+from wraft.introducer import Limits
+from wraft.introducer._limits import TokenBucket
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
 
 
 def test_a_full_room_refuses_members_until_one_leaves() -> None:

@@ -16,8 +16,8 @@ from tests.unit.introducer.simulated_server import (
     receive,
     signal,
 )
-from wraft.introducer.connection import ClientSocket
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
+from wraft.introducer._connection import ClientSocket
 
 pytestmark = pytest.mark.slow
 

@@ -18,8 +18,8 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
-from wraft.introducer.frames import GOING_AWAY, LEFT
-from wraft.transport.common.signalling import IceServer
+from wraft.introducer._frames import GOING_AWAY, LEFT
+from wraft.transport.common.unstable.signalling import IceServer
 
 
 @pytest.fixture

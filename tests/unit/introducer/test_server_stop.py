@@ -10,7 +10,7 @@ import pytest
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB
 from wraft import introducer
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
 
 pytestmark = pytest.mark.real_clock
 

@@ -10,8 +10,8 @@ from websockets.asyncio.server import broadcast
 from tests.unit.introducer.clients import TIMEOUT, Client, event_of, join_both
 from tests.unit.introducer.simulated_server import BOB, CLEO, joined, left, signal
 from wraft import introducer
-from wraft.introducer.limits import Limits
-from wraft.introducer.room_rules import Introducer
+from wraft.introducer import Limits
+from wraft.introducer._room_rules import Introducer
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

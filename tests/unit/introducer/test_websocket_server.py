@@ -10,10 +10,10 @@ import pytest
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, event_of, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB, CLEO, LEAVE, join, left, signal
 from wraft import introducer
-from wraft.introducer.clients import WebSocket
-from wraft.introducer.connection import ClientSocket
-from wraft.introducer.limits import Limits
-from wraft.introducer.room_rules import Introducer
+from wraft.introducer import Limits
+from wraft.introducer._clients import WebSocket
+from wraft.introducer._connection import ClientSocket
+from wraft.introducer._room_rules import Introducer
 
 pytestmark = pytest.mark.real_clock
 

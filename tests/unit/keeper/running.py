@@ -12,9 +12,9 @@ from tests.unit.introducer.options import parse
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
 from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
-from wraft.introducer.websocket_server import Server
-from wraft.transport.common.cluster_key import Kind, new_key
-from wraft.transport.keeper.frames import Rejection
+from wraft.introducer import Server
+from wraft.transport.common import Kind, new_key
+from wraft.transport.keeper._frames import Rejection
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 KEY = new_key(kind=Kind.KEPT)

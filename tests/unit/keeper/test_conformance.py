@@ -9,12 +9,13 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from wraft.core.keeper import Keeper, KeeperRequest, KeeperState, MemoryKeeperStorage
-from wraft.core.types import COMMAND, NOOP, Entry
-from wraft.core.wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, RequestVote
-from wraft.keeper import DatabaseError, Limits, copies
-from wraft.keeper.copies import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
-from wraft.keeper.group_commit import open_database
+from wraft.core._keeper import Keeper, KeeperRequest, KeeperState, MemoryKeeperStorage
+from wraft.core._types import COMMAND, NOOP, Entry
+from wraft.core._wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, RequestVote
+from wraft.keeper import DatabaseError, Limits
+from wraft.keeper import _copies as copies
+from wraft.keeper._copies import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
+from wraft.keeper._group_commit import open_database
 
 LIMITS = Limits(
     copy_bytes=10**9, total_bytes=10**12, address_copies=1, days=30, rooms=1, room_members=2

@@ -14,8 +14,8 @@ from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft import cli
 from wraft.core.memory import MemoryStorage
-from wraft.keeper.group_commit import open_database
-from wraft.keeper.sqlite import FILE_NAME
+from wraft.keeper._group_commit import open_database
+from wraft.keeper._sqlite import FILE_NAME
 
 pytestmark = pytest.mark.real_clock
 

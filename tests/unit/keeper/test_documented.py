@@ -12,8 +12,8 @@ import pytest
 from tests.unit.keeper.running import keeper
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.repository import ROOT
-from wraft.introducer.metrics import prometheus_text
-from wraft.introducer.websocket_server import Keeping
+from wraft.introducer._metrics import prometheus_text
+from wraft.introducer._websocket_server import Keeping
 
 pytestmark = pytest.mark.real_clock
 

@@ -17,12 +17,12 @@ from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.postgresql import Postgresql
-from wraft.core.types import Entry
-from wraft.core.wire.messages import AppendReply, FetchLog, RequestVote, VoteReply
+from wraft.core._types import Entry
+from wraft.core._wire.messages import AppendReply, FetchLog, RequestVote, VoteReply
 from wraft.keeper import DatabaseError
-from wraft.keeper.copies import StoredCopy, Transaction
-from wraft.keeper.group_commit import open_database
-from wraft.transport.keeper.frames import Rejection
+from wraft.keeper._copies import StoredCopy, Transaction
+from wraft.keeper._group_commit import open_database
+from wraft.transport.keeper._frames import Rejection
 
 pytestmark = pytest.mark.real_clock
 

@@ -14,9 +14,9 @@ from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.cli import main
-from wraft.core.types import CONFIGURATION, NOOP, next_generation
-from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core._types import CONFIGURATION, NOOP, next_generation
+from wraft.core._wire.codec import encode_header, encode_message
+from wraft.core._wire.messages import (
     Header,
     InstallSnapshot,
     Removal,
@@ -24,8 +24,8 @@ from wraft.core.wire.messages import (
     SnapshotReply,
     VoteReply,
 )
-from wraft.keeper import group_commit
-from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
+from wraft.keeper import _group_commit as group_commit
+from wraft.transport.keeper._frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Rejection
 
 pytestmark = pytest.mark.real_clock
 

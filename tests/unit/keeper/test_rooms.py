@@ -13,11 +13,11 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from wraft import introducer
 from wraft.cli import main
-from wraft.core.wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
-from wraft.introducer.handshake import KEEPER_PATH
-from wraft.introducer.metrics import prometheus_text
-from wraft.transport.keeper import frames
-from wraft.transport.keeper.frames import Copy, Create, Delete, Peers, Ping, Relay
+from wraft.core._wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
+from wraft.introducer._handshake import KEEPER_PATH
+from wraft.introducer._metrics import prometheus_text
+from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper._frames import Copy, Create, Delete, Peers, Ping, Relay
 
 pytestmark = pytest.mark.real_clock
 
@@ -161,7 +161,7 @@ def test_the_command_says_why_the_keeper_cannot_start(
     (tmp_path / "keeper.sqlite3").touch()
     assert "Choose a directory" in error(tmp_path / "keeper.sqlite3")
     assert "postgresql://" in error("mysql://host/database")
-    monkeypatch.setitem(sys.modules, "wraft.keeper.postgresql", None)
+    monkeypatch.setitem(sys.modules, "wraft.keeper._postgresql", None)
     assert '"wraft-keeper[postgresql]"' in error("postgresql://host/database")
     monkeypatch.setitem(sys.modules, "wraft.keeper", None)
     assert '"wraft[keeper]"' in error(tmp_path)

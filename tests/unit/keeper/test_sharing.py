@@ -12,14 +12,14 @@ from tests.unit.keeper.running import keeper
 from tests.unit.keeper.test_conformance import LIMITS
 from tools.harness.keeper_client import KeeperClient
 from wraft.cli import main
-from wraft.core.keeper import KeeperRequest
-from wraft.core.types import COMMAND, CONFIGURATION, MAX_NAME, NOOP, EntryKind
-from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.messages import Header, InstallSnapshot
-from wraft.keeper.copies import COPY_BYTES
-from wraft.keeper.database import Database
-from wraft.keeper.group_commit import GroupCommit, Job, open_database
-from wraft.transport.keeper.frames import SEAL_BYTES, Close, Copy, Delete, Ping, Raft
+from wraft.core._keeper import KeeperRequest
+from wraft.core._types import COMMAND, CONFIGURATION, MAX_NAME, NOOP, EntryKind
+from wraft.core._wire.codec import encode_header, encode_message
+from wraft.core._wire.messages import Header, InstallSnapshot
+from wraft.keeper._copies import COPY_BYTES
+from wraft.keeper._database import Database
+from wraft.keeper._group_commit import GroupCommit, Job, open_database
+from wraft.transport.keeper._frames import SEAL_BYTES, Close, Copy, Delete, Ping, Raft
 
 pytestmark = pytest.mark.real_clock
 

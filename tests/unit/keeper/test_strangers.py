@@ -17,9 +17,9 @@ from websockets.exceptions import ConnectionClosed
 from tests.unit.keeper.running import close_code, keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient
-from wraft.core.types import MAX_COUNT, NOOP, Entry
-from wraft.core.wire.codec import encode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core._types import MAX_COUNT, NOOP, Entry
+from wraft.core._wire.codec import encode_header, encode_message
+from wraft.core._wire.messages import (
     AppendEntries,
     FetchLog,
     Header,
@@ -27,8 +27,8 @@ from wraft.core.wire.messages import (
     Message,
     RequestVote,
 )
-from wraft.introducer.websocket_server import KeeperError, Server, serve
-from wraft.transport.keeper.frames import (
+from wraft.introducer import KeeperError, Server, serve
+from wraft.transport.keeper._frames import (
     MAX_FRAME_BYTES,
     Copy,
     Create,

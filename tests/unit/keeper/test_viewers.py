@@ -14,9 +14,9 @@ from msgspec.structs import replace
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient, room_key
-from wraft.core.types import COMMAND, Entry
-from wraft.core.wire.codec import encode_message
-from wraft.core.wire.messages import (
+from wraft.core._types import COMMAND, Entry
+from wraft.core._wire.codec import encode_message
+from wraft.core._wire.messages import (
     AppendEntries,
     FetchLog,
     FetchReply,
@@ -25,8 +25,9 @@ from wraft.core.wire.messages import (
     Removal,
     RequestVote,
 )
-from wraft.keeper import group_commit, viewers
-from wraft.transport.keeper import frames
+from wraft.keeper import _group_commit as group_commit
+from wraft.keeper import _viewers as viewers
+from wraft.transport.keeper import _frames as frames
 
 pytestmark = pytest.mark.real_clock
 

@@ -8,10 +8,10 @@ from msgspec import Struct
 
 from examples.own_storage.file_storage import FileStorage
 from wraft.core import InvalidConfig, Node, Storage, interfaces
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.node.member.network import Network, TransportWithStats, parts_of
-from wraft.node.monitoring import Metrics
+from wraft.node import Metrics
+from wraft.node._member.network import Network, TransportWithStats, parts_of
 from wraft.node.testing import PartitionedTransport, Partitions
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import errors
-from wraft.node.errors import ExitCode, exit_code_of
+from wraft.node._errors import ExitCode, exit_code_of
 
 
 @pytest.mark.parametrize(

@@ -8,12 +8,10 @@ from prometheus_client import CollectorRegistry
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Config, Node
 from wraft.core.interfaces import BoundedStorage
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.node.errors import NodeError
-from wraft.node.member.member import Member
-from wraft.node.monitoring import Metrics
-from wraft.testing.conformance.waiting import until
+from wraft.node import Member, Metrics, NodeError
+from wraft.testing.conformance._waiting import until
 
 pytestmark = pytest.mark.real_clock
 

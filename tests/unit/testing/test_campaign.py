@@ -2,12 +2,13 @@ import pytest
 
 from tests.simulation.known_bugs import inserted
 from tests.simulation.replication_bugs import REPLICATION_BUGS
-from wraft.testing import SimulationFailed, campaign, profile_of, simulate
+from wraft.testing import SimulationFailed, profile_of, simulate
+from wraft.testing import _campaign as campaign
 from wraft.testing.__main__ import main
-from wraft.testing.campaign import Order, explain, run, run_seeds
-from wraft.testing.simulation import world
-from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.world import check_states
+from wraft.testing._campaign import Order, explain, run, run_seeds
+from wraft.testing._simulation import world
+from wraft.testing._simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.world import check_states
 
 BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 

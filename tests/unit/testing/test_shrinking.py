@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from tests.simulation.known_bugs import inserted
 from tests.simulation.replication_bugs import REPLICATION_BUGS
 from wraft.testing import PROFILES, SimulationFailed, simulate
-from wraft.testing.campaign import Shrunk, minimize, shrink
+from wraft.testing._campaign import Shrunk, minimize, shrink
 
 BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 

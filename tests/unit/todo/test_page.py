@@ -10,8 +10,9 @@ import pytest
 from todo import actions
 from todo.page import HINT, app, missing_items
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
-from wraft.core import ClusterVersionTooLow, OutcomeUnknown, RaftError
-from wraft.core.config import MAX_PROPOSAL_BYTES
+from wraft.core import OutcomeUnknown, RaftError
+from wraft.core._config import MAX_PROPOSAL_BYTES
+from wraft.core.errors import ClusterVersionTooLow
 from wraft.web import html as h
 from wraft.web.testing import Visit, Window
 

@@ -5,7 +5,7 @@ import pytest
 from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
 from visualization.source import read_source
-from wraft.core.types import Role
+from wraft.core import Role
 
 LONGEST = 2.0
 """Seconds of the cluster's time. A person sees them forty times slower."""

@@ -10,15 +10,15 @@ from typing import Any
 from unittest.mock import Mock
 
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.document import Document
+from wraft.web._shell.document import Document
+from wraft.web._shell.page.settings import Settings
+from wraft.web._view.rendering import call_handler
 from wraft.web.html import Child, Element, Node, nodes
-from wraft.web.page.settings import Settings
 from wraft.web.testing import _check_keys, _text
-from wraft.web.view import call_handler
 
 
 class FakeRoot:
-    """A `wraft.web.view.Root` that keeps what was drawn last."""
+    """A `wraft.web.Root` that keeps what was drawn last."""
 
     def __init__(self, _element: object, view: Callable[[], Child], **callbacks: Any) -> None:
         self._view = view

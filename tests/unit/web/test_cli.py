@@ -44,7 +44,7 @@ def test_wrong_options_are_refused_before_the_build(
 def test_missing_packages_of_the_builder_are_named(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    for name in [name for name in sys.modules if name.startswith("wraft.web.builder.")]:
+    for name in [name for name in sys.modules if name.startswith("wraft.web._tools.builder.")]:
         monkeypatch.delitem(sys.modules, name)
     monkeypatch.setitem(sys.modules, "packaging.utils", None)
     assert main(["web", "build", "todo", "--out", str(tmp_path / "site")]) == 1

@@ -16,8 +16,8 @@ from msgspec import Meta, Struct
 from wraft.core import Context, TooLarge, command
 from wraft.web import App, Room
 from wraft.web import html as h
+from wraft.web._view.rendering import InvalidField, typed_fields
 from wraft.web.testing import Visit, Window
-from wraft.web.view import InvalidField, typed_fields
 
 
 def converted(value: object, kind: object) -> object:

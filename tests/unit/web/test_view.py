@@ -14,8 +14,8 @@ from tools.harness.repository import ROOT
 from wraft.core import Context, command
 from wraft.web import App, Room
 from wraft.web import html as h
+from wraft.web._view.rendering import Encoder
 from wraft.web.testing import Visit
-from wraft.web.view import Encoder
 
 
 @pytest.mark.parametrize(
@@ -64,7 +64,7 @@ def test_the_guide_runs() -> None:
 def test_importing_the_package_loads_neither_the_core_nor_the_builder() -> None:
     code = "import sys, wraft.web; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
-    assert not {"wraft.core", "wraft.web.builder"} & set(loaded)
+    assert not {"wraft.core", "wraft.web._shell", "wraft.web._tools"} & set(loaded)
 
 
 class Log(Struct):

@@ -8,7 +8,7 @@ import msgspec
 from msgspec import Struct
 
 from bench.state import MAX_VALUE
-from wraft.transport.common.decoding import JsonDecoder
+from wraft.transport.common import JsonDecoder
 
 MAX_OUTSTANDING: Final = 4096
 """The most operations that a run has outstanding, in either loop."""

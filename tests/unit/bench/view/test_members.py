@@ -5,7 +5,7 @@ from bench.view.log import log_panel
 from bench.view.members import Members, members_panel, missing_members
 from tests.unit.bench.reports import make_report, show
 from tests.unit.statuses import make_status
-from wraft.core.observability.status import PeerStatus
+from wraft.core.status import PeerStatus
 
 
 def members(**status: Any) -> Members:
@@ -15,7 +15,7 @@ def members(**status: Any) -> Members:
 
 def percents(last: int, committed: int, applied: int, **status: Any) -> list[float]:
     """For each strip: the terms' places and widths, the uncommitted part, and the borders."""
-    known = members(last_log_index=last, commit_index=committed, applied_index=applied, **status)
+    known = members(last_index=last, commit_index=committed, applied_index=applied, **status)
     drawn = repr(log_panel(known._replace(reports={})))
     return [float(number) for number in re.findall(r"([\d.]+)%", drawn)]
 

@@ -1,6 +1,6 @@
 from bench.view.raw_state import raw_state
 from tests.unit.statuses import make_status
-from wraft.core.observability.status import PeerStatus
+from wraft.core.status import PeerStatus
 
 
 def facts(text: str) -> dict[str, str]:

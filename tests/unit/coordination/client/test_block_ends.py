@@ -12,8 +12,8 @@ from tests.unit.coordination.client.test_blocking import Interrupted
 from tests.unit.coordination.client.test_leases import revoke
 from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, LeaseLost, LockLost
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.commands import Command, Finish, Release, Renew, Revoke
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state.commands import Command, Finish, Release, Renew, Revoke
 from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped
 
 

@@ -11,7 +11,7 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry, Put
-from wraft.coordination.client.connection import NodeConnection
+from wraft.coordination._client.connection import NodeConnection
 from wraft.core import Node
 
 pytestmark = pytest.mark.real_clock

@@ -10,8 +10,8 @@ import pytest
 
 from tests.unit.coordination.client.members import alone, three
 from wraft.coordination import Compacted, Conflict, Entry
-from wraft.coordination.state import store
-from wraft.coordination.state.commands import MAX_DELETED
+from wraft.coordination._state import store
+from wraft.coordination._state.commands import MAX_DELETED
 from wraft.core import NoLeader, OutcomeUnknown, Stopped
 
 

@@ -10,8 +10,8 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.waiting import eventually
 from wraft.coordination import Cluster, LockLost
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.commands import Command, Release, Renew, Revoke
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state.commands import Command, Release, Renew, Revoke
 from wraft.core import Node, NoLeader
 
 

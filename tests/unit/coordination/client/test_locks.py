@@ -10,8 +10,8 @@ import pytest
 from tests.unit.coordination.client.members import alone, member, three
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict, Lock, LockLost
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.commands import Command, Renew
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state.commands import Command, Renew
 
 SOON = 0.5
 """The time of a lease that shall end."""

@@ -10,11 +10,11 @@ import pytest
 from tests.unit.coordination.client.members import alone, member, three
 from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, Delete, Mirror, MirrorStopped, Put
-from wraft.coordination.client import watches
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state import store
-from wraft.coordination.state.queries import Query
-from wraft.core import StateFailed
+from wraft.coordination._client import watches
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state import store
+from wraft.coordination._state.queries import Query
+from wraft.core.errors import StateFailed
 
 T = TypeVar("T")
 

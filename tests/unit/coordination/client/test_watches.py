@@ -10,9 +10,9 @@ import pytest
 from tests.unit.coordination.client.members import alone, member
 from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, Compacted, Entry, Put
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state import store
-from wraft.coordination.state.queries import GetChanges, Query
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state import store
+from wraft.coordination._state.queries import GetChanges, Query
 from wraft.core import Node, NoLeader
 
 T = TypeVar("T")
@@ -86,7 +86,7 @@ async def test_an_idle_watch_survives_changes_of_its_neighbours_and_a_reconnecti
 ) -> None:
     monkeypatch.setattr(store, "MAX_EVENTS", 40)
     monkeypatch.setattr(store, "MAX_DROPPED", 1)
-    monkeypatch.setattr("wraft.coordination.client.connection.PROGRESS_INTERVAL", 2)
+    monkeypatch.setattr("wraft.coordination._client.connection.PROGRESS_INTERVAL", 2)
     async with member() as node:
         cluster, breaking = Cluster(node), Breaking(node)
         following = asyncio.ensure_future(anext(Cluster(breaking).watch("users/7/", after=0)))

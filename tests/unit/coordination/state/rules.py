@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from wraft.coordination.state.commands import Command, Grant
-from wraft.coordination.state.coordination import Coordination
-from wraft.coordination.state.store import Entry
+from wraft.coordination import Coordination, Entry
+from wraft.coordination._state.commands import Command, Grant
 from wraft.core import Context
 
 

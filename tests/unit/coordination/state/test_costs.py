@@ -17,20 +17,19 @@ import pytest
 
 from tests.unit.coordination.client.members import member
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.commands import (
+from wraft.coordination import Delete, Put
+from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination._state.commands import (
     Acquire,
-    Delete,
     DeletePrefix,
     Finish,
     Push,
-    Put,
     Release,
     Revoke,
     Take,
     Transaction,
 )
-from wraft.coordination.state.queries import GetChanges, GetEntries, GetHolders, GetItem, GetToken
+from wraft.coordination._state.queries import GetChanges, GetEntries, GetHolders, GetItem, GetToken
 
 FIRST, MANY, LAST = 1, 2, 10_000
 """Two leases, and a claim that comes after all others."""
@@ -131,7 +130,7 @@ def test_a_watch_costs_its_own_changes_when_many_watches_have_some() -> None:
 
 
 def test_the_index_of_the_history_follows_its_changes(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.coordination.state.store.MAX_EVENTS", 400)
+    monkeypatch.setattr("wraft.coordination._state.store.MAX_EVENTS", 400)
     state, rng = State(), Random(1)
     for _ in range(1000):
         state.do(Put("".join(rng.choices("a\0\U0010ffff", k=rng.randrange(5))), "v"))

@@ -8,18 +8,15 @@ import msgspec
 import pytest
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state.commands import (
+from wraft.coordination import Check, Delete, Holds, Put
+from wraft.coordination._state.commands import (
     Acquire,
     Add,
-    Check,
     Command,
-    Delete,
     Expire,
     Finish,
     Grant,
-    Holds,
     Push,
-    Put,
     Release,
     Renew,
     Revoke,

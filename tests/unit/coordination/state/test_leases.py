@@ -5,15 +5,14 @@ from __future__ import annotations
 import pytest
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state.commands import (
+from wraft.coordination import Delete, Put
+from wraft.coordination._state.commands import (
     CONFLICT,
     LEASE_GONE,
     Acquire,
     Add,
-    Delete,
     Expire,
     Grant,
-    Put,
     Renew,
     Revoke,
     Take,

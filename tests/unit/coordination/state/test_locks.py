@@ -5,17 +5,16 @@ from __future__ import annotations
 import pytest
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state.commands import (
+from wraft.coordination import Holds, Put
+from wraft.coordination._state.commands import (
     CONFLICT,
     LEASE_GONE,
     Acquire,
-    Holds,
-    Put,
     Release,
     Revoke,
     Transaction,
 )
-from wraft.coordination.state.queries import GetHolders, GetToken
+from wraft.coordination._state.queries import GetHolders, GetToken
 
 
 def holders(state: State, name: str = "lock") -> list[str]:

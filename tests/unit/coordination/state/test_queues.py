@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state.commands import LEASE_GONE, Finish, Push, Revoke, Take
-from wraft.coordination.state.queries import GetItem
+from wraft.coordination._state.commands import LEASE_GONE, Finish, Push, Revoke, Take
+from wraft.coordination._state.queries import GetItem
 
 
 def taken(state: State, lease: int, claim: int) -> str | None:

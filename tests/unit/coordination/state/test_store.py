@@ -7,17 +7,10 @@ from random import Random
 import pytest
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state import store
-from wraft.coordination.state.commands import (
-    CONFLICT,
-    Add,
-    Check,
-    Delete,
-    Put,
-    Transaction,
-)
-from wraft.coordination.state.queries import Changes, GetChanges
-from wraft.coordination.state.store import Entry
+from wraft.coordination import Check, Delete, Entry, Put
+from wraft.coordination._state import store
+from wraft.coordination._state.commands import CONFLICT, Add, Transaction
+from wraft.coordination._state.queries import Changes, GetChanges
 
 
 def test_a_key_is_set_only_if_it_has_the_expected_revision() -> None:

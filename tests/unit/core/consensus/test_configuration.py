@@ -9,14 +9,14 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.strategies import configurations, members
-from wraft.core.consensus.configuration import (
+from wraft.core._consensus.configuration import (
     MAX_TOMBSTONES,
     Configuration,
     decode_configuration,
     encode_configuration,
     is_configuration,
 )
-from wraft.core.consensus.quorum import is_quorum
+from wraft.core._consensus.quorum import is_quorum
 from wraft.core.errors import InvariantBroken
 
 of = Configuration.of

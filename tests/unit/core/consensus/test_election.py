@@ -6,12 +6,11 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower, learner, whole_state
 from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged, Persisted
-from wraft.core.types import Role
-from wraft.core.wire.messages import RequestVote, TimeoutNow, VoteReply
-from wraft.core.wire.records import Incarnation
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import PeersChanged, Persisted
+from wraft.core._wire.messages import RequestVote, TimeoutNow, VoteReply
+from wraft.core._wire.records import Incarnation
 
 GRANTED = VoteReply(4, granted=True, pre=False)
 REFUSED = VoteReply(4, granted=False, pre=False)

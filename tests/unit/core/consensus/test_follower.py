@@ -4,10 +4,10 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower, whole_state
 from tests.unit.core.support import ABC, Member, append, configured, only, sent, terms
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Proposed, SnapshotTaken
-from wraft.core.types import CONFIGURATION, Entry, Role
-from wraft.core.wire.messages import (
+from wraft.core import Config, Role
+from wraft.core._consensus.effects import Proposed, SnapshotTaken
+from wraft.core._types import CONFIGURATION, Entry
+from wraft.core._wire.messages import (
     APPLIED,
     FAILED,
     NOT_LEADER,
@@ -19,7 +19,7 @@ from wraft.core.wire.messages import (
     Forward,
     ForwardReply,
 )
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.records import Incarnation
 
 # --- entries ------------------------------------------------------------------------------------
 

@@ -5,17 +5,18 @@ import pytest
 from tests.unit.core.changes import change, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, indexes, leadership_of, lowered, only, sent
-from wraft.core.config import MAX_PROPOSAL_BYTES, Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import (
+from wraft.core import Config, Role
+from wraft.core._config import MAX_PROPOSAL_BYTES
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import (
     Applied,
     OperationRequested,
     PeersChanged,
     Proposed,
     SnapshotTaken,
 )
-from wraft.core.types import CLOSED, Role
-from wraft.core.wire.messages import (
+from wraft.core._types import CLOSED
+from wraft.core._wire.messages import (
     APPLIED,
     NOT_LEADER,
     OVERLOADED,

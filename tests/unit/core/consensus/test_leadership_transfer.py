@@ -5,7 +5,8 @@ import pytest
 from tests.unit.core.changes import HEARTBEAT, change, connect, reply, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, leadership_of, sent
-from wraft.core.consensus.effects import (
+from wraft.core import NodeId, Role
+from wraft.core._consensus.effects import (
     ApplyFailed,
     HeaderReceived,
     OperationRequested,
@@ -14,9 +15,8 @@ from wraft.core.consensus.effects import (
     Received,
     StepDown,
 )
-from wraft.core.consensus.state import LeadershipTransfer
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.messages import (
+from wraft.core._consensus.state import LeadershipTransfer
+from wraft.core._wire.messages import (
     REFUSED,
     TRY_AGAIN,
     AppendReply,

@@ -6,9 +6,9 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
 from tests.unit.core.support import entries, entry
-from wraft.core.consensus.log import Log, follow
+from wraft.core._consensus.log import Log, follow
+from wraft.core._types import Entry
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Entry
 
 increments = st.lists(st.sampled_from([0, 0, 1, 3]), max_size=8)
 

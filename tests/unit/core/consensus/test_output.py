@@ -16,22 +16,14 @@ from tests.unit.core.support import (
     request_vote,
     sent,
 )
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import (
-    Checkpoint,
-    Proposed,
-    SnapshotTaken,
-    StepDown,
-    Write,
-)
-from wraft.core.consensus.log import Restored, Snapshot, prepare_snapshot
-from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state import PendingWrites
-from wraft.core.interfaces import Journal
-from wraft.core.journal.records import first_record, restore, write_record
-from wraft.core.types import Role
-from wraft.core.wire.messages import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Checkpoint, Proposed, SnapshotTaken, StepDown, Write
+from wraft.core._consensus.log import Restored, Snapshot, prepare_snapshot
+from wraft.core._consensus.raft import Raft
+from wraft.core._consensus.state import PendingWrites
+from wraft.core._journal.records import first_record, restore, write_record
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     InstallSnapshot,
@@ -39,7 +31,8 @@ from wraft.core.wire.messages import (
     TimeoutNow,
     VoteReply,
 )
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.records import Incarnation
+from wraft.core.interfaces import Journal
 
 SAVE_DELAY = Config().commit_save_delay
 

@@ -4,8 +4,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from wraft.core.consensus.log import EncodedSnapshot
-from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
+from wraft.core._consensus.log import EncodedSnapshot
+from wraft.core._consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 
 WIDE = 100
 

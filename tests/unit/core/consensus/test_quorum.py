@@ -6,14 +6,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.core.strategies import configurations
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.quorum import (
-    Vote,
-    fault_tolerance,
-    is_quorum,
-    quorum_value,
-    vote_result,
-)
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.quorum import Vote, fault_tolerance, is_quorum, quorum_value, vote_result
 
 groups = st.frozensets(st.sampled_from("abcdefg"))
 

@@ -9,8 +9,8 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower, in_every_role, whole_state
 from tests.unit.core.support import Member, append, only, request_vote
-from wraft.core.config import Config
-from wraft.core.consensus.effects import (
+from wraft.core import Config, Role
+from wraft.core._consensus.effects import (
     Applied,
     Input,
     Persisted,
@@ -20,8 +20,7 @@ from wraft.core.consensus.effects import (
     StepDown,
     Unreachable,
 )
-from wraft.core.types import Role
-from wraft.core.wire.messages import (
+from wraft.core._wire.messages import (
     APPLIED,
     Acknowledged,
     Answer,
@@ -36,7 +35,7 @@ from wraft.core.wire.messages import (
     TimeoutNow,
     VoteReply,
 )
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.records import Incarnation
 
 # --- steps --------------------------------------------------------------------------------------
 

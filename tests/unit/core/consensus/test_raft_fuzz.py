@@ -10,9 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.unit.core.support import configured, entries, lowered
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.effects import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.effects import (
     Applied,
     Input,
     OperationRequested,
@@ -26,12 +26,10 @@ from wraft.core.consensus.effects import (
     Unreachable,
     Write,
 )
-from wraft.core.consensus.raft import Raft
-from wraft.core.errors import InvariantBroken
-from wraft.core.interfaces import Journal
-from wraft.core.journal.records import first_record, restore, write_record
-from wraft.core.types import CONFIGURATION, Entry, Index, Role
-from wraft.core.wire.messages import (
+from wraft.core._consensus.raft import Raft
+from wraft.core._journal.records import first_record, restore, write_record
+from wraft.core._types import CONFIGURATION, Entry, Index
+from wraft.core._wire.messages import (
     Answer,
     AppendEntries,
     AppendReply,
@@ -48,6 +46,8 @@ from wraft.core.wire.messages import (
     TransferRequest,
     VoteReply,
 )
+from wraft.core.errors import InvariantBroken
+from wraft.core.interfaces import Journal
 
 CONFIG = Config(max_append_entries=2, max_inflight_messages=2)
 

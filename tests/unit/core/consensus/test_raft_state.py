@@ -6,20 +6,15 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.support import ABC, Member, configured, entries, entry, terms
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.election import campaigns
-from wraft.core.consensus.extensions.state_versions import may_lead
-from wraft.core.consensus.log import Restored, Snapshot
-from wraft.core.consensus.raft import Raft
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Proposed
+from wraft.core._consensus.election import campaigns
+from wraft.core._consensus.extensions.state_versions import may_lead
+from wraft.core._consensus.log import Restored, Snapshot
+from wraft.core._consensus.raft import Raft
+from wraft.core._wire.messages import UNKNOWN, Answer, Header
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Role
-from wraft.core.wire.messages import (
-    UNKNOWN,
-    Answer,
-    Header,
-)
 
 of = Configuration.of
 SNAPSHOT = Snapshot(9, 3, 8, of("abcd"), b"state")

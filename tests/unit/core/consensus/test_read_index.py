@@ -16,12 +16,11 @@ from tests.unit.core.support import (
     replicated,
     sent,
 )
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Output, Proposed, ReadRequested, Received
-from wraft.core.consensus.reads import on_acknowledged
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply
+from wraft.core import Config, NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Output, Proposed, ReadRequested, Received
+from wraft.core._consensus.reads import on_acknowledged
+from wraft.core._wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply
 
 READ = ReadRequested(7)
 HEARTBEAT = Config().heartbeat_interval

@@ -6,19 +6,18 @@ import pytest
 
 from tests.unit.core.changes import settled
 from tests.unit.core.support import Member, leadership_of, replicated, sent
-from wraft.core.config import Config
-from wraft.core.consensus.effects import (
+from wraft.core import Config, NodeId
+from wraft.core._consensus.effects import (
     Applied,
     PeersChanged,
     Proposed,
     SnapshotTaken,
     Unreachable,
 )
-from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
-from wraft.core.consensus.replication import COMMIT_NOTICE_DELAY
+from wraft.core._consensus.progress import REPLICATE, SNAPSHOT
+from wraft.core._consensus.replication import COMMIT_NOTICE_DELAY
+from wraft.core._wire.messages import APPLIED, Answer, AppendEntries, AppendReply
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import APPLIED, Answer, AppendEntries, AppendReply
 
 HEARTBEAT = Config().heartbeat_interval
 

@@ -9,11 +9,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import IncomingSnapshot, Snapshot, prepare_snapshot
-from wraft.core.consensus.progress import OutgoingSnapshot
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.log import IncomingSnapshot, Snapshot, prepare_snapshot
+from wraft.core._consensus.progress import OutgoingSnapshot
+from wraft.core._wire.messages import InstallSnapshot
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.wire.messages import InstallSnapshot
 
 SNAPSHOT = Snapshot(7, 2, 3, Configuration.of("abc", "d"), bytes(range(200)))
 ENCODED = prepare_snapshot(SNAPSHOT)

@@ -17,9 +17,10 @@ from tests.unit.core.support import (
     only,
     sent,
 )
-from wraft.core.config import TRAILING_BYTES, Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import (
+from wraft.core import Config, NodeId
+from wraft.core._config import TRAILING_BYTES
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import (
     Checkpoint,
     Output,
     PeersChanged,
@@ -27,11 +28,10 @@ from wraft.core.consensus.effects import (
     ReadRequested,
     SnapshotTaken,
 )
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT
+from wraft.core._consensus.log import Snapshot
+from wraft.core._consensus.progress import PROBE, REPLICATE, SNAPSHOT
+from wraft.core._wire.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply
 
 ABCD = Configuration.of("abcd")
 STATE = bytes(150)

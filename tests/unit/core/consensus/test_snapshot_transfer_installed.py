@@ -7,19 +7,18 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.support import Member, append, indexes, only
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Checkpoint, Output
-from wraft.core.consensus.log import (
+from wraft.core import Config, NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Checkpoint, Output
+from wraft.core._consensus.log import (
     EncodedSnapshot,
     Snapshot,
     decode_snapshot,
     encode_snapshot,
     prepare_snapshot,
 )
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendReply, InstallSnapshot, SnapshotReply
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.messages import AppendReply, InstallSnapshot, SnapshotReply
+from wraft.core._wire.records import Incarnation
 
 SNAPSHOT = Snapshot(9, 3, 8, Configuration.of("abcd"), bytes(range(150)))
 ENCODED = prepare_snapshot(SNAPSHOT)

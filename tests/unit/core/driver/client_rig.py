@@ -3,13 +3,13 @@
 from collections.abc import Sequence
 
 from tests.unit.core.rig import Rig
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import RequestId
-from wraft.core.wire.messages import Answer
+from wraft.core import Config
+from wraft.core._consensus.effects import Proposed
+from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._types import RequestId
+from wraft.core._wire.messages import Answer
+from wraft.core.keyvalue import KeyValue
 
 
 class Client:

@@ -5,11 +5,10 @@ from typing import Any, ClassVar
 from msgspec import Struct
 
 from tests.unit.core.rig import alone
-from wraft.core import Context
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
-from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core import Config, Context, QueuedCommand
+from wraft.core._consensus.effects import Proposed
+from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._state_machine.state_machine import StateMachine
 
 
 class Text(Struct, frozen=True):

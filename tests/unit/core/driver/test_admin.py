@@ -3,10 +3,8 @@
 import pytest
 
 from tests.unit.core.rig import Rig
+from wraft.core._wire.messages import MembersChange
 from wraft.core.errors import Stopped
-from wraft.core.wire.messages import (
-    MembersChange,
-)
 
 CHANGE = MembersChange(learn=("d",))
 

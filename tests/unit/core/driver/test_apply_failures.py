@@ -6,14 +6,13 @@ from msgspec.structs import replace
 from tests.unit.core.outdated import UNREADABLE, outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import HeaderReceived
-from wraft.core.consensus.log import Snapshot, prepare_snapshot
-from wraft.core.errors import OutcomeUnknown, StateFailed
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import SKIPPED, Entry
-from wraft.core.wire.codec import decode_header
-from wraft.core.wire.messages import (
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import HeaderReceived
+from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._types import SKIPPED, Entry
+from wraft.core._wire.codec import decode_header
+from wraft.core._wire.messages import (
     APPLIED,
     FAILED,
     TOO_NEW,
@@ -26,6 +25,7 @@ from wraft.core.wire.messages import (
     Header,
     InstallSnapshot,
 )
+from wraft.core.errors import OutcomeUnknown, StateFailed
 
 NEXT_VERSION = replace(Configuration.of("abc"), state_version=1)
 

@@ -6,13 +6,15 @@ from typing import ClassVar
 import pytest
 from msgspec.structs import replace
 
-from wraft.core import Context, CorruptState, RaftError, StateFailed
-from wraft.core.driver.corruption import CorruptionCheck, judge
-from wraft.core.wire.messages import DigestReply
+from wraft.core import Context, RaftError
+from wraft.core._driver.corruption import CorruptionCheck, judge
+from wraft.core._wire.messages import DigestReply
+from wraft.core.errors import StateFailed
+from wraft.core.status import CorruptState
 from wraft.testing import Profile
-from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.ledgers import Append, Ledger, StainedLedger
-from wraft.testing.simulation.profiles import CONFIG
+from wraft.testing._simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.ledgers import Append, Ledger, StainedLedger
+from wraft.testing._simulation.profiles import CONFIG
 
 PROFILE = Profile(
     name="digests",

@@ -1,11 +1,11 @@
 """Datagrams reach each member once, or never, and leave time for the algorithm."""
 
 from tests.unit.core.rig import Rig
-from wraft.core.consensus.effects import PeersChanged
-from wraft.core.driver.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
-from wraft.core.driver.dropped_messages import DroppedMessages
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
+from wraft.core import NodeId
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._driver.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
+from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
 
 class Member:

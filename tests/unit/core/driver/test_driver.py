@@ -6,23 +6,15 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
 from wraft.core import OutcomeUnknown
-from wraft.core.errors import (
-    Overloaded,
-    RaftError,
-    Stopped,
-    Superseded,
-    TooLarge,
-)
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import (
+from wraft.core._state_machine.sessions import (
     SESSION_OVERHEAD,
     Outcome,
     SessionCommands,
     decode_session_commands,
     encode_session_commands,
 )
-from wraft.core.types import COMMAND, NOOP, Entry
-from wraft.core.wire.messages import (
+from wraft.core._types import COMMAND, NOOP, Entry
+from wraft.core._wire.messages import (
     APPLIED,
     Acknowledged,
     AppendEntries,
@@ -33,7 +25,15 @@ from wraft.core.wire.messages import (
     ReadIndex,
     ReadIndexReply,
 )
-from wraft.core.wire.records import Incarnation, Step, decode_record
+from wraft.core._wire.records import Incarnation, Step, decode_record
+from wraft.core.errors import (
+    Overloaded,
+    RaftError,
+    Stopped,
+    Superseded,
+    TooLarge,
+)
+from wraft.core.keyvalue import KeyValue
 
 
 def read(rig: Rig, timeout: float = 5.0) -> list[object]:

@@ -10,20 +10,10 @@ from tests.unit.core.driver.queue_rig import QueueRig, Text, Texts
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry, lowered
 from wraft.core import Context
-from wraft.core.consensus.effects import Proposed
-from wraft.core.errors import (
-    ClusterVersionTooLow,
-    CommandFailed,
-    OutcomeUnknown,
-    Overloaded,
-    Refused,
-    StorageFailed,
-    TooLarge,
-)
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NOOP, Entry
-from wraft.core.wire.messages import (
+from wraft.core._consensus.effects import Proposed
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import NOOP, Entry
+from wraft.core._wire.messages import (
     NOT_LEADER,
     TOO_NEW,
     Answer,
@@ -33,6 +23,16 @@ from wraft.core.wire.messages import (
     StateVersions,
     encode_versions,
 )
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    CommandFailed,
+    OutcomeUnknown,
+    Overloaded,
+    Refused,
+    StorageFailed,
+    TooLarge,
+)
+from wraft.core.keyvalue import KeyValue
 
 
 def test_later_commands_wait_and_then_share_a_batch() -> None:

@@ -8,12 +8,11 @@ import msgspec
 import pytest
 
 from tests.unit.core.state_machine.table import Table
-from wraft.core import Config, Role
-from wraft.core.driver.log_clock import LogClock
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.state_machine.timeline import Timer
-from wraft.core.types import Entry
-from wraft.core.wire.decoding import MsgpackDecoder
+from wraft.core import Config, MsgpackDecoder, Role
+from wraft.core._driver.log_clock import LogClock
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import Timer
+from wraft.core._types import Entry
 
 WALL = 1.8e9
 YEARS = 1e8

@@ -3,8 +3,8 @@
 import pytest
 
 from tests.unit.core.support import Member
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.driver.driver import SMALL_CLUSTER, NeededPeers, needed_peers
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._driver.driver import SMALL_CLUSTER, NeededPeers, needed_peers
 
 LARGE = Configuration.of("abc", "defghijkl")
 ALL = NeededPeers(None, accept_others=True)

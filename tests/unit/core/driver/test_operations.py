@@ -4,16 +4,10 @@ from typing import Any
 
 import pytest
 
-from wraft.core.consensus.effects import OperationRequested
-from wraft.core.driver.operations import Operations
-from wraft.core.errors import (
-    NoLeader,
-    OperationRefused,
-    OutcomeUnknown,
-    RaftError,
-)
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import (
+from wraft.core import NodeId
+from wraft.core._consensus.effects import OperationRequested
+from wraft.core._driver.operations import Operations
+from wraft.core._wire.messages import (
     DONE,
     NO_LEADER,
     REFUSED,
@@ -24,6 +18,12 @@ from wraft.core.wire.messages import (
     OperationReply,
     OperationStatus,
     TransferRequest,
+)
+from wraft.core.errors import (
+    NoLeader,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
 )
 
 CHANGE = MembersChange(add=("d",))

@@ -1,11 +1,11 @@
 """Messages leave as soon as the write that they depend on is durable."""
 
 from tests.unit.core.support import append
-from wraft.core.consensus.effects import Send, Unreachable
-from wraft.core.driver.dropped_messages import DroppedMessages
-from wraft.core.driver.outbox import Outbox
-from wraft.core.wire.codec import decode_message
-from wraft.core.wire.messages import AppendReply, InstallSnapshot, Message
+from wraft.core._consensus.effects import Send, Unreachable
+from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._driver.outbox import Outbox
+from wraft.core._wire.codec import decode_message
+from wraft.core._wire.messages import AppendReply, InstallSnapshot, Message
 
 REPLY = AppendReply(1, True, 1)
 

@@ -4,12 +4,11 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import append, configured, entry
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged
-from wraft.core.driver.peer_headers import OtherCluster
-from wraft.core.wire.codec import decode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core import Config
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._wire.codec import decode_header, encode_message
+from wraft.core._wire.messages import (
     AppendEntries,
     Greeting,
     Header,
@@ -17,6 +16,7 @@ from wraft.core.wire.messages import (
     TimeoutNow,
     VoteReply,
 )
+from wraft.core.status import OtherCluster
 
 
 def clustered(*, config: Config | None = None) -> Rig:

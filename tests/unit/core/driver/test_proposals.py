@@ -9,18 +9,11 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import lowered
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.proposals import MAX_SMALL_BATCHES, Proposals
-from wraft.core.errors import (
-    ClusterVersionTooLow,
-    NoLeader,
-    OutcomeUnknown,
-    Overloaded,
-    RaftError,
-)
-from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
-from wraft.core.wire.messages import (
+from wraft.core import Config
+from wraft.core._consensus.effects import Proposed
+from wraft.core._driver.proposals import MAX_SMALL_BATCHES, Proposals
+from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
+from wraft.core._wire.messages import (
     APPLIED,
     EXPIRED,
     FAILED,
@@ -32,6 +25,13 @@ from wraft.core.wire.messages import (
     AnswerStatus,
     StateVersions,
     encode_versions,
+)
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    NoLeader,
+    OutcomeUnknown,
+    Overloaded,
+    RaftError,
 )
 
 FIRST = 1000

@@ -7,14 +7,12 @@ import pytest
 from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.log import Snapshot, prepare_snapshot
-from wraft.core.errors import ClusterVersionTooLow, OutcomeUnknown, Overloaded, Stopped
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.messages import (
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Proposed
+from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._wire.messages import (
     APPLIED,
     NOT_LEADER,
     OVERLOADED,
@@ -26,6 +24,8 @@ from wraft.core.wire.messages import (
     ForwardReply,
     InstallSnapshot,
 )
+from wraft.core.errors import ClusterVersionTooLow, OutcomeUnknown, Overloaded, Stopped
+from wraft.core.keyvalue import KeyValue
 
 DONE = Outcome(APPLIED, b"\xc0")
 

@@ -6,15 +6,15 @@ import pytest
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry, lowered
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot, prepare_snapshot
+from wraft.core import Config
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
 from wraft.core.errors import OutcomeUnknown
-from wraft.core.observability.status import status_of_member
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome, decode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
+from wraft.core.keyvalue import KeyValue
+from wraft.core.status import status_of_member
 
 
 def restored(data: bytes) -> object:
@@ -58,10 +58,10 @@ def test_without_a_snapshot_the_member_continues_and_says_why(
     assert (rig.driver.error, rig.checkpoints) == (None, [])
     assert "member a cannot compact its log: the state cannot be saved" in caplog.text
     status = status_of_member(rig.driver)
-    assert "Expected `str`" in str(status.compaction_error)
+    assert "Expected `str`" in str(status.log.compaction_error)
     del rig.state.items["wrong type"]
     rig.submit("k", "v" * 1000)
-    assert (len(rig.checkpoints), status_of_member(rig.driver).compaction_error) == (1, None)
+    assert (len(rig.checkpoints), status_of_member(rig.driver).log.compaction_error) == (1, None)
 
 
 def test_a_snapshot_that_could_cause_an_election_is_logged(

@@ -8,17 +8,15 @@ import pytest
 
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import lowered
-from wraft.core import Call, Context, command
-from wraft.core.config import Config
-from wraft.core.driver import state_timers
-from wraft.core.driver.proposals import Proposals
-from wraft.core.driver.state_timers import StateTimers
+from wraft.core import Call, Config, Context, Role, command
+from wraft.core._driver import state_timers
+from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.state_timers import StateTimers
+from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._wire.messages import APPLIED
 from wraft.core.errors import OutcomeUnknown
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome, decode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Role
-from wraft.core.wire.messages import APPLIED
+from wraft.core.keyvalue import KeyValue
 
 SECONDS = 10.0
 LATE = 1.0

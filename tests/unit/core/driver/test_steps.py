@@ -8,16 +8,14 @@ import pytest
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
-from wraft.core import OutcomeUnknown
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged
-from wraft.core.driver.driver import NeededPeers
-from wraft.core.driver.proposals import MAX_SMALL_BATCHES
-from wraft.core.errors import Stopped, StorageFailed
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import COMMAND, Entry, Role
-from wraft.core.wire.messages import (
+from wraft.core import OutcomeUnknown, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._driver.driver import NeededPeers
+from wraft.core._driver.proposals import MAX_SMALL_BATCHES
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._types import COMMAND, Entry
+from wraft.core._wire.messages import (
     APPLIED,
     STALE,
     AppendEntries,
@@ -31,6 +29,8 @@ from wraft.core.wire.messages import (
     ReadIndex,
     Removal,
 )
+from wraft.core.errors import Stopped, StorageFailed
+from wraft.core.keyvalue import KeyValue
 
 # --- steps --------------------------------------------------------------------------------------
 

@@ -12,21 +12,15 @@ from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured, entry
 from tests.waiting import eventually
-from wraft.core import Context, Node, Removed
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
-from wraft.core.journal.forced_recovery import (
-    NewCluster,
-    force_new_cluster,
-    has_more_than,
-    log_end,
-    survey,
-)
-from wraft.core.journal.records import bootstrap_record, first_record
+from wraft.core import Context, Node, NodeId, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._journal.records import bootstrap_record, first_record
+from wraft.core._types import NOOP, Entry, generation_of
+from wraft.core._wire.records import Incarnation, Step, decode_record, encode_record
+from wraft.core.errors import JournalDamaged, OperationRefused, Removed, StorageFailed, WrongJournal
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import NOOP, Entry, NodeId, Role, generation_of
-from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
+from wraft.core.recovery import NewCluster, force_new_cluster, has_more_than, log_end, survey
 
 D, E = "d" * 16, "e" * 16
 
@@ -151,7 +145,7 @@ async def test_each_recovery_has_the_next_generation() -> None:
         member(E, network=network),
     ):
         await eventually(lambda: len(survivor.status().voters) == 3)
-        await eventually(lambda: survivor.status().settled)
+        await eventually(lambda: survivor.status().configuration.settled)
         await survivor.propose(KeyValue.put("k", "w"))
     recovery = await recover(joined, D)
     assert (recovery.generation, recovery.gone) == (2, (A, E))
@@ -261,8 +255,8 @@ async def test_a_timer_that_cannot_be_applied_is_skipped() -> None:
 
     async with start() as node:
         await node.propose(True)
-        await eventually(lambda: node.status().stuck_entry > 0)
-        stuck = node.status().stuck_entry
+        await eventually(lambda: node.status().state.stuck_entry > 0)
+        stuck = node.status().state.stuck_entry
     await skip(storage, stuck)
     async with start() as node:
         assert await node.propose(False) == 2

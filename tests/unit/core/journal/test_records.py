@@ -9,20 +9,20 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.support import entries, entry, sealed
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Checkpoint, Write
-from wraft.core.consensus.log import Restored, Snapshot
-from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
-from wraft.core.interfaces import Journal
-from wraft.core.journal.records import (
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Checkpoint, Write
+from wraft.core._consensus.log import Restored, Snapshot
+from wraft.core._journal.records import (
     checkpoint_record,
     first_record,
     restore,
     synced_record,
     write_record,
 )
-from wraft.core.types import Entry
-from wraft.core.wire.records import CheckpointRecord, Identity, Incarnation, Step, encode_record
+from wraft.core._types import Entry
+from wraft.core._wire.records import CheckpointRecord, Identity, Incarnation, Step, encode_record
+from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
+from wraft.core.interfaces import Journal
 
 
 class History:

@@ -3,13 +3,13 @@
 import pytest
 
 from tests.unit.core.storages import LossyStorage
-from wraft.core.consensus.log import Restored
+from wraft.core._consensus.log import Restored
+from wraft.core._journal.records import bootstrap_record, first_record, restore, synced_record
+from wraft.core._journal.startup import MAX_NONCES, open_journal, record_start
+from wraft.core._wire.records import Incarnation
 from wraft.core.errors import StorageFailed, Superseded, WrongJournal
 from wraft.core.interfaces import Journal
-from wraft.core.journal.records import bootstrap_record, first_record, restore, synced_record
-from wraft.core.journal.startup import MAX_NONCES, open_journal, record_start
 from wraft.core.memory import MemoryStorage
-from wraft.core.wire.records import Incarnation
 
 INCARNATION = Incarnation(2, True, 4, 5, nonces=("a",))
 

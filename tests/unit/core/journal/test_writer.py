@@ -2,12 +2,12 @@
 
 from collections.abc import Callable
 
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Checkpoint
-from wraft.core.consensus.log import Restored, Snapshot
-from wraft.core.journal.writer import JournalWriter
-from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
+from wraft.core import Config
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Checkpoint
+from wraft.core._consensus.log import Restored, Snapshot
+from wraft.core._journal.writer import JournalWriter
+from wraft.core._wire.records import CheckpointRecord, Incarnation, Step, decode_record
 
 Done = Callable[[Exception | None], None]
 

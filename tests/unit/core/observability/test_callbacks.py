@@ -4,8 +4,8 @@ import logging
 
 import pytest
 
+from wraft.core._observability.notifications import Observers
 from wraft.core.errors import InvalidConfig
-from wraft.core.observability.notifications import Observers
 
 
 def test_a_callback_must_be_a_function() -> None:

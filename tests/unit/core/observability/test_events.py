@@ -4,9 +4,12 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone
 from tests.unit.core.support import append, configured
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged
-from wraft.core.observability.events import (
+from wraft.core import Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._wire.messages import AppendEntries, AppendReply, Greeting, Header, Recovered
+from wraft.core._wire.records import Incarnation
+from wraft.core.events import (
     Changes,
     ConnectionsChanged,
     LeaderChanged,
@@ -23,15 +26,6 @@ from wraft.core.observability.events import (
     StateVersionRaised,
     StorageSlow,
 )
-from wraft.core.types import Role
-from wraft.core.wire.messages import (
-    AppendEntries,
-    AppendReply,
-    Greeting,
-    Header,
-    Recovered,
-)
-from wraft.core.wire.records import Incarnation
 
 
 def follower() -> tuple[Rig, Changes]:

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core.driver.peer_headers import OtherCluster
-from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
+from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
+from wraft.core.status import OtherCluster
 
 FIVE = ("a", "b", "c", "d", "e")
 

@@ -1,17 +1,16 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
 from tests.unit.core.rig import Rig, alone
-from wraft.core import Call
+from wraft.core._observability.notifications import Notifications
+from wraft.core._wire.messages import AppendReply
+from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Stopped
-from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
-from wraft.core.observability.notifications import Notifications
-from wraft.core.observability.status import Status
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.wire.messages import AppendReply
-from wraft.core.wire.records import Incarnation
+from wraft.core.events import Event, Halted, MemberRecovered, MemberRecovering
+from wraft.core.keyvalue import KeyValue
+from wraft.core.status import Status
 
 
-def notifications(rig: Rig) -> Notifications[Call[KeyValue, str | None], str | None]:
+def notifications(rig: Rig) -> Notifications:
     return Notifications(rig.machine)
 
 

@@ -4,15 +4,12 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower
 from tests.unit.core.support import Member
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import HeaderReceived, PeersChanged, Proposed
-from wraft.core.observability.status import (
-    PeerStatus,
-    status_of,
-)
-from wraft.core.types import Role
-from wraft.core.wire.messages import AppendReply, Header
-from wraft.core.wire.records import Incarnation
+from wraft.core import Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import HeaderReceived, PeersChanged, Proposed
+from wraft.core._wire.messages import AppendReply, Header
+from wraft.core._wire.records import Incarnation
+from wraft.core.status import PeerStatus, status_of
 
 
 def test_a_leader_shows_the_progress_of_its_followers() -> None:
@@ -22,7 +19,7 @@ def test_a_leader_shows_the_progress_of_its_followers() -> None:
     member.step(Proposed(1, b"x"))
     status = status_of(member.raft, None)
     assert (status.role, status.leader, status.learners) == (Role.LEADER, "a", ("l",))
-    assert status.progress == {
+    assert status.peers.progress == {
         "b": PeerStatus(3, 5, 1, "replicate"),
         "c": PeerStatus(0, 3, 0, "probe"),
         "l": PeerStatus(0, 3, 0, "probe"),
@@ -55,7 +52,7 @@ def test_one_voter_that_can_apply_the_log_must_remain() -> None:
     assert status_of(member.raft, None).fault_tolerance == 1
     member.step(HeaderReceived("c", Header(can_apply=False)))
     status = status_of(member.raft, None)
-    assert (status.fault_tolerance, status.outdated_members) == (0, ("b", "c"))
+    assert (status.fault_tolerance, status.state.outdated_members) == (0, ("b", "c"))
 
 
 def test_the_fault_tolerance_does_not_count_recovering_voters() -> None:
@@ -65,11 +62,11 @@ def test_the_fault_tolerance_does_not_count_recovering_voters() -> None:
     reply = AppendReply(member.raft.term, True, 3, memory_epoch=1, recovering=True)
     member.receive("b", reply)
     status = status_of(member.raft, None)
-    assert (status.recovering_members, status.fault_tolerance) == (("b",), 0)
+    assert (status.recovery.recovering_members, status.fault_tolerance) == (("b",), 0)
 
 
 def test_the_only_member_does_not_need_to_recover() -> None:
     incarnation = Incarnation(1, recovering=True, configuration_index=1)
     member = Member([1], configuration=Configuration.of("a"), incarnation=incarnation)
     status = status_of(member.raft, None)
-    assert (status.recovering, status.recovered_alone) == (False, True)
+    assert (status.recovering, status.recovery.recovered_alone) == (False, True)

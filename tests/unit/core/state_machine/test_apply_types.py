@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from wraft.core import Context
+from wraft.core._state_machine.introspection import supported_version, types_of_apply
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.introspection import supported_version, types_of_apply
 
 
 class Right:

@@ -7,12 +7,13 @@ import msgspec
 import pytest
 from msgspec import UNSET, DecodeError, Meta, Struct, UnsetType, defstruct
 
-from wraft.core import Context, Node, StateFailed, UnsupportedVersion, prepare_bootstrap
+from wraft.core import Context, Node, prepare_bootstrap
+from wraft.core._state_machine.introspection import serializer_of
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.stored import CommandDecoder, StateDecoder
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.introspection import serializer_of
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.state_machine.stored import CommandDecoder, StateDecoder
-from wraft.core.state_machine.timeline import Contents, Timeline
 
 
 def load(old: Any, new: Any) -> Any:

@@ -11,9 +11,10 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Player, Table
-from wraft.core import NEW_ID, Call, Context, InvalidState, Refused, UnsupportedVersion, command
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core import NEW_ID, Call, Context, Refused, command
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core.errors import InvalidState, UnsupportedVersion
 from wraft.testing import Replica, check_state
 from wraft.testing.conformance import StateConformance
 
@@ -199,7 +200,7 @@ class Bell(Struct):
 
 @pytest.mark.parametrize("sender", ["a member", ""])
 def test_a_timer_only_command_in_the_log_is_refused(sender: str) -> None:
-    machine = StateMachine[Any, Any](bell := Bell())
+    machine = StateMachine(bell := Bell())
     data = machine.own.encode_command(Bell.ring(), for_timer=True)
     batch = SessionCommands("", 1, 1, (data,), sender=sender)
     _, _, (outcome,) = machine.apply(encode_session_commands(batch))

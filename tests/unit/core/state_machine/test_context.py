@@ -10,10 +10,10 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Table
-from wraft.core import CommandFailed, Context, Refused, StateFailed, command
-from wraft.core.context import StableRandom
-from wraft.core.state_machine.sessions import NO_COMMANDS
-from wraft.core.state_machine.timeline import MAX_CHAINED, MAX_TIMERS
+from wraft.core import CommandFailed, Context, Refused, StableRandom, command
+from wraft.core._state_machine.sessions import NO_COMMANDS
+from wraft.core._state_machine.timeline import MAX_CHAINED, MAX_TIMERS
+from wraft.core.errors import StateFailed
 from wraft.testing import Replica
 
 

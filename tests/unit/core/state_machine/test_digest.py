@@ -15,9 +15,9 @@ import pytest
 from msgspec import UNSET, Struct, UnsetType, defstruct
 
 from wraft.core import Context, command
-from wraft.core.state_machine.digest import digest_of
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
-from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core._state_machine.digest import digest_of
+from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
 
 
 class Cat(Struct, frozen=True, tag=True):
@@ -105,8 +105,8 @@ def test_the_seed_of_hashes_does_not_matter(seed: str, monkeypatch: pytest.Monke
 
 
 def test_a_restored_state_has_the_digest_of_the_original() -> None:
-    original: StateMachine[Any, Any] = StateMachine(example())
-    restored: StateMachine[Any, Any] = StateMachine(Everything())
+    original = StateMachine(example())
+    restored = StateMachine(Everything())
     restored.restore(original.snapshot())
     assert restored.snapshot() != original.snapshot()
     assert restored.digest() == original.digest()
@@ -149,7 +149,7 @@ def test_other_values_have_other_digests(name: str, one: object, other: object) 
 
 def test_timers_and_the_time_count() -> None:
     def digest(now: float, when: float, *tags: str) -> bytes:
-        machine: StateMachine[Any, Any] = StateMachine(Everything())
+        machine = StateMachine(Everything())
         data = machine.encode_command(Everything.remind(when, list(tags)))
         machine.apply(encode_session_commands(SessionCommands("a", 1, 1, (data,))), now)
         return machine.digest().value

@@ -1,7 +1,7 @@
 import pytest
 
 from wraft.core import Call
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.keyvalue import KeyValue
 from wraft.testing import Replica
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.core.releases import builds_in
-from wraft.core.state_machine.releases import extract, is_same_code
+from wraft.core._state_machine.releases import extract, is_same_code
 
 ONE_FILE = '''
 """A counter."""

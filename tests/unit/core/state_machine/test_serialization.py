@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from msgspec import DecodeError, Struct, ValidationError
 
+from wraft.core._state_machine.introspection import serializer_of
+from wraft.core._wire.decoding import MAX_NESTING
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.introspection import serializer_of
-from wraft.core.wire.decoding import MAX_NESTING
 
 
 class AsStruct(Struct):

@@ -5,8 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.errors import UnsupportedVersion
-from wraft.core.state_machine.sessions import (
+from wraft.core._state_machine.sessions import (
     SESSION_OVERHEAD,
     Outcome,
     SessionCommands,
@@ -14,7 +13,8 @@ from wraft.core.state_machine.sessions import (
     decode_session_commands,
     encode_session_commands,
 )
-from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, AnswerStatus
+from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED, AnswerStatus
+from wraft.core.errors import UnsupportedVersion
 
 
 def batch(
@@ -194,7 +194,7 @@ def test_whichever_sessions_expire_no_command_is_applied_twice(
 @pytest.fixture
 def ten_bytes(monkeypatch: pytest.MonkeyPatch) -> None:
     """Limit the size of all stored results."""
-    monkeypatch.setattr("wraft.core.state_machine.sessions.MAX_STORED_BYTES", 10)
+    monkeypatch.setattr("wraft.core._state_machine.sessions.MAX_STORED_BYTES", 10)
 
 
 @pytest.mark.usefixtures("ten_bytes")

@@ -7,6 +7,15 @@ import pytest
 from msgspec import Struct
 
 from wraft.core import Context
+from wraft.core._state_machine.sessions import (
+    MAX_RESULT_BYTES,
+    Outcome,
+    SessionCommands,
+    encode_session_commands,
+)
+from wraft.core._state_machine.state_machine import MAX_ERROR_CHARACTERS, StateMachine
+from wraft.core._wire.decoding import MAX_NESTING
+from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
@@ -14,15 +23,6 @@ from wraft.core.errors import (
     StateFailed,
     UnsupportedVersion,
 )
-from wraft.core.state_machine.sessions import (
-    MAX_RESULT_BYTES,
-    Outcome,
-    SessionCommands,
-    encode_session_commands,
-)
-from wraft.core.state_machine.state_machine import MAX_ERROR_CHARACTERS, StateMachine
-from wraft.core.wire.decoding import MAX_NESTING
-from wraft.core.wire.messages import APPLIED, FAILED
 
 DEEP = b"\x91" * 100_000
 
@@ -63,13 +63,11 @@ class Anything(Struct):
         return command
 
 
-def counter() -> StateMachine[Any, Any]:
+def counter() -> StateMachine:
     return StateMachine(Counter())
 
 
-def entry(
-    machine: StateMachine[Any, Any], *commands: object, first: int = 1, client: str = "c"
-) -> bytes:
+def entry(machine: StateMachine, *commands: object, first: int = 1, client: str = "c") -> bytes:
     """Encode commands that were proposed together."""
     encoded = tuple(machine.encode_command(command) for command in commands)
     return encode_session_commands(SessionCommands(client, first, 0, encoded))
@@ -133,7 +131,7 @@ def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, 
         def apply(self, command: int, context: Context) -> Any:
             return result
 
-    machine: StateMachine[int, Any] = StateMachine(Wrong())
+    machine = StateMachine(Wrong())
     (outcome,) = machine.apply(entry(machine, 1))[2]
     with pytest.raises(OutcomeUnknown, match=f"applied, but its result cannot be encoded: {error}"):
         machine.decode_result(outcome)
@@ -144,7 +142,7 @@ def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
         def apply(self, command: int, context: Context) -> int:
             raise ValueError("half of \ud83d")
 
-    machine: StateMachine[int, int] = StateMachine(Surrogate())
+    machine = StateMachine(Surrogate())
     assert machine.apply(entry(machine, 1))[2] == [Outcome(FAILED, b"ValueError: half of \\ud83d")]
 
 
@@ -164,7 +162,7 @@ def test_errors_that_other_members_may_not_have_are_not_results(error: type[Base
         def apply(self, command: int, context: Context) -> int:
             raise error("too much")
 
-    machine: StateMachine[int, int] = StateMachine(Exhausted())
+    machine = StateMachine(Exhausted())
     with pytest.raises(StateFailed, match=f"could not be applied here: {error.__name__}: too much"):
         machine.apply(entry(machine, 1))
     assert machine.sessions.command_count == 0
@@ -187,7 +185,7 @@ def test_observers_hear_only_of_complete_entries() -> None:
                 raise RecursionError
             return command
 
-    machine: StateMachine[int, int] = StateMachine(Exhausted())
+    machine = StateMachine(Exhausted())
     heard: list[tuple[int, int]] = []
     machine.on_applied = lambda command, result: heard.append((command, result))
     with pytest.raises(StateFailed):

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.types import Entry
-from wraft.core.wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches
+from wraft.core._types import Entry
+from wraft.core._wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches
 
 
 def proposals(sizes: list[int]) -> list[ForwardedProposal]:

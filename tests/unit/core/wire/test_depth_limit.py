@@ -10,15 +10,10 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec import Struct
 
-from wraft.core.state_machine.stored import CommandDecoder
-from wraft.core.wire.decoding import (
-    MAX_NESTING,
-    MsgpackDecoder,
-    is_too_deep,
-    may_be_deep,
-    require_shallow,
-)
-from wraft.core.wire.messages import VoteReply
+from wraft.core import MsgpackDecoder
+from wraft.core._state_machine.stored import CommandDecoder
+from wraft.core._wire.decoding import MAX_NESTING, is_too_deep, may_be_deep, require_shallow
+from wraft.core._wire.messages import VoteReply
 
 leaves = (
     st.none()

@@ -10,9 +10,8 @@ from hypothesis import strategies as st
 from msgspec import Struct
 
 from tests.unit.core.strategies import messages
-from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
-from wraft.core.types import Entry
-from wraft.core.wire.codec import (
+from wraft.core._types import Entry
+from wraft.core._wire.codec import (
     EMPTY_HEADER,
     decode_any_message,
     decode_header,
@@ -20,8 +19,8 @@ from wraft.core.wire.codec import (
     encode_header,
     encode_message,
 )
-from wraft.core.wire.decoding import MAX_NESTING
-from wraft.core.wire.messages import (
+from wraft.core._wire.decoding import MAX_NESTING
+from wraft.core._wire.messages import (
     Answer,
     AppendEntries,
     AppendReply,
@@ -35,6 +34,7 @@ from wraft.core.wire.messages import (
     TimeoutNow,
     VoteReply,
 )
+from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 
 DEEP = b"\x91" * 100_000 + b"\x01"
 """An array in an array, and so on."""

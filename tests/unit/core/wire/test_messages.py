@@ -6,8 +6,8 @@ import msgspec
 import pytest
 
 from tests.unit.core.documents import documented, fields_of, tag_of
-from wraft.core.types import NOOP, Entry
-from wraft.core.wire.messages import (
+from wraft.core._types import NOOP, Entry
+from wraft.core._wire.messages import (
     APPLIED,
     NOT_LEADER,
     STALE,

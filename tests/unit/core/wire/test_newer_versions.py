@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.wire.decoding import ExtensibleField, entry_kinds, find_newer
+from wraft.core._wire.decoding import ExtensibleField, entry_kinds, find_newer
 
 KNOWN: dict[object, ExtensibleField | None] = {
     1: None,

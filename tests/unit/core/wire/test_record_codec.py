@@ -11,8 +11,7 @@ from hypothesis import strategies as st
 from tests.unit.core.documents import documented, fields_of, tag_of
 from tests.unit.core.strategies import records
 from tests.unit.core.support import sealed
-from wraft.core.errors import JournalDamaged, UnsupportedVersion
-from wraft.core.wire.records import (
+from wraft.core._wire.records import (
     CheckpointRecord,
     DigestRecord,
     Identity,
@@ -21,6 +20,7 @@ from wraft.core.wire.records import (
     decode_record,
     encode_record,
 )
+from wraft.core.errors import JournalDamaged, UnsupportedVersion
 
 DEEP = b"\x91" * 100_000 + b"\x01"
 """An array in an array, and so on."""

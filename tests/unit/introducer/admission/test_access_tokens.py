@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.handshake import find_token_error, token_of
+from wraft.introducer._handshake import find_token_error, token_of
 
 SECRET = "north" * 7
 

@@ -1,4 +1,5 @@
-from wraft.introducer.limits import AddressLimits, Limits
+from wraft.introducer import Limits
+from wraft.introducer._limits import AddressLimits
 
 
 def test_an_address_is_forgotten_when_it_could_do_no_more_than_a_new_one() -> None:

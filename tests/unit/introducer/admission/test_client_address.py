@@ -2,7 +2,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.client_address import ClientAddresses
+from wraft.introducer._client_address import ClientAddresses
 
 
 def find(peer: str, *forwarded: str) -> str | None:

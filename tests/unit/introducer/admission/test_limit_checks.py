@@ -12,7 +12,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
-from wraft.introducer.limits import Limits
+from wraft.introducer import Limits
 
 SCHOOL, HOME = "192.0.2.1", "192.0.2.2"
 

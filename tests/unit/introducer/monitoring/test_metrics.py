@@ -1,6 +1,6 @@
 from tests.unit.introducer.simulated_server import ANN, BOB, SimulatedServer, signal
-from wraft.introducer.limits import Limits
-from wraft.introducer.metrics import prometheus_text
+from wraft.introducer import Limits
+from wraft.introducer._metrics import prometheus_text
 
 
 def test_what_happens_is_counted() -> None:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.cli.subcommand import InvalidArgument, cluster_keys
+from wraft.node._cli.subcommand import InvalidArgument, cluster_keys
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"https://example.org/todo/#{KEY}/"

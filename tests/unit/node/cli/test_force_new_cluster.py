@@ -11,13 +11,13 @@ import pytest
 from tests.waiting import eventually
 from wraft.cli import main
 from wraft.core import Config, NoLeader, Stopped
+from wraft.core._types import generation_of
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import generation_of
-from wraft.node.data_directory import DataDirectory, read_identity
-from wraft.node.errors import ExitCode
-from wraft.node.member.member import Member
-from wraft.testing.conformance.waiting import until
+from wraft.node import Member
+from wraft.node._data_directory import DataDirectory, read_identity
+from wraft.node._errors import ExitCode
+from wraft.testing.conformance._waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
@@ -39,7 +39,7 @@ async def run_three_members(directory: Path) -> int:
     async with make("a") as a, make("b"), make("c") as c:
         a.node.admin.bootstrap()
         await until(lambda: a.node.status().fault_tolerance == 1, "three voters", 60)
-        await eventually(lambda: a.node.status().settled)
+        await eventually(lambda: a.node.status().configuration.settled)
         await a.node.propose(KeyValue.put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
         c.node.halt(Stopped("without a snapshot, which would contain the command"))

@@ -11,7 +11,7 @@ import pytest
 
 from wraft import cli
 from wraft.cli import main
-from wraft.node.errors import ExitCode
+from wraft.node._errors import ExitCode
 
 
 @pytest.mark.parametrize(
@@ -98,7 +98,7 @@ def test_a_command_names_the_package_that_it_lacks(
     assert "needs the package wraft-wings, which is not installed" in capsys.readouterr().err
 
 
-OF_MEMBERS = {"aiortc", "importlib.metadata", "sqlite3", "wraft.core.consensus.raft"}
+OF_MEMBERS = {"aiortc", "importlib.metadata", "sqlite3", "wraft.core._consensus.raft"}
 
 
 @pytest.mark.parametrize(
@@ -154,15 +154,15 @@ def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
 def test_a_write_whose_result_cannot_be_printed_does_not_claim_that_nothing_changed(
     monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:
-    monkeypatch.setattr("wraft.node.cli.state.call_member", Mock(return_value=b"1"))
-    monkeypatch.setattr("wraft.node.cli.state.write_json", Mock(side_effect=error))
+    monkeypatch.setattr("wraft.node._cli.state.call_member", Mock(return_value=b"1"))
+    monkeypatch.setattr("wraft.node._cli.state.write_json", Mock(side_effect=error))
     assert main(["propose", "1", "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN
 
 
 def test_a_backup_whose_result_cannot_be_printed_does_not_claim_that_nothing_changed(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr("wraft.node.cli.backup.call_member", Mock())
-    monkeypatch.setattr("wraft.node.cli.backup.msgspec.msgpack.encode", lambda _: b"")
-    monkeypatch.setattr("wraft.node.cli.backup.write_result", Mock(side_effect=BrokenPipeError()))
+    monkeypatch.setattr("wraft.node._cli.backup.call_member", Mock())
+    monkeypatch.setattr("wraft.node._cli.backup.msgspec.msgpack.encode", lambda _: b"")
+    monkeypatch.setattr("wraft.node._cli.backup.write_result", Mock(side_effect=BrokenPipeError()))
     assert main(["backup", str(tmp_path / "file"), "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from wraft.cli import main
-from wraft.node.errors import ExitCode
-from wraft.node.process import log
+from wraft.node._errors import ExitCode
+from wraft.node._process import log
 
 KEY = ("--key-file", "cluster.key")
 STATE = ("--state", "coordination")

@@ -10,12 +10,12 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.cli import main
-from wraft.core.observability.fault_tolerance import describe_fault_tolerance
-from wraft.core.observability.status import PeerStatus
-from wraft.node.cli.status import exit_code_of_status, format_report, is_complete
-from wraft.node.errors import ExitCode
-from wraft.node.member.requests import Report
-from wraft.node.service.control_socket import socket_address
+from wraft.core._observability.fault_tolerance import describe_fault_tolerance
+from wraft.core.status import PeerStatus
+from wraft.node._cli.status import exit_code_of_status, format_report, is_complete
+from wraft.node._errors import ExitCode
+from wraft.node._member.requests import Report
+from wraft.node._service.control_socket import socket_address
 from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
@@ -64,8 +64,8 @@ def test_the_exit_code_says_how_the_cluster_is(changes: dict[str, Any], code: Ex
 def test_wait_ends_with_its_timeout_at_a_frozen_member(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("wraft.node.client.command_connection._EXTRA_TIMEOUT", inf)
-    monkeypatch.setattr("wraft.node.cli.status._SHORTEST_CHECK", 0.05)
+    monkeypatch.setattr("wraft.node._client.command_connection._EXTRA_TIMEOUT", inf)
+    monkeypatch.setattr("wraft.node._cli.status._SHORTEST_CHECK", 0.05)
     with socket.socket(socket.AF_UNIX) as frozen, socket_address(tmp_path) as address:
         frozen.bind(address)
         frozen.listen()

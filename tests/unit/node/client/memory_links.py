@@ -8,8 +8,9 @@ from random import Random
 from typing import Any
 
 from wraft.core import Node
-from wraft.node.service.client_server import ClientServer
-from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard
+from wraft.node import ALL_RIGHTS
+from wraft.node._service.client_server import ClientServer
+from wraft.node._service.rights import Caller, Guard
 
 OPERATOR = Caller("", "a test", ALL_RIGHTS)
 

@@ -22,24 +22,18 @@ from wraft.coordination import (
     Entry,
     Put,
 )
-from wraft.core import (
-    CommandFailed,
-    NoLeader,
-    Overloaded,
-    StateFailed,
-    Stopped,
-    TooLarge,
-)
+from wraft.core import CommandFailed, NoLeader, Overloaded, Stopped, TooLarge
+from wraft.core._state_machine.sessions import MAX_CLIENTS
+from wraft.core.errors import StateFailed
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.sessions import MAX_CLIENTS
 from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, NotConnected
-from wraft.node.client.client import connector
-from wraft.node.client.command_connection import CommandConnection
-from wraft.node.errors import ExitCode, RequestFailed
-from wraft.node.member.requests import GetStatus
-from wraft.node.service import budget, client_server
-from wraft.transport.common.client_token import new_token
+from wraft.node._client.client import connector
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._errors import ExitCode, RequestFailed
+from wraft.node._member.requests import GetStatus
+from wraft.node._service import budget, client_server
+from wraft.transport.common.unstable.client_token import new_token
 
 pytestmark = pytest.mark.real_clock
 

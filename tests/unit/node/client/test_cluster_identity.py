@@ -16,8 +16,8 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import NoLeader
-from wraft.core.journal.forced_recovery import force_new_cluster
 from wraft.core.memory import MemoryStorage
+from wraft.core.recovery import force_new_cluster
 from wraft.node import ALL_RIGHTS, Client, Member
 
 pytestmark = pytest.mark.real_clock

@@ -14,11 +14,11 @@ from tests.waiting import eventually
 from wraft.coordination import Cluster, Put
 from wraft.core import Context
 from wraft.node import Client
-from wraft.node.client.client import PendingQueries, connector
-from wraft.node.client.command_connection import CommandConnection
-from wraft.node.member.requests import GetState
-from wraft.node.service import client_server
-from wraft.node.service.messages import Page
+from wraft.node._client.client import PendingQueries, connector
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._member.requests import GetState
+from wraft.node._service import client_server
+from wraft.node._service.messages import Page
 
 TEXT = "\N{EURO SIGN}" * 50_000
 """150 KB."""

@@ -18,17 +18,16 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination, LockLost
 from wraft.core import InvalidConfig, NoLeader, OperationRefused, OutcomeUnknown, Stopped
-from wraft.core.journal.forced_recovery import restore_backup
 from wraft.core.memory import MemoryStorage
-from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, Rights, testing
-from wraft.node.client.client import connector
-from wraft.node.client.command_connection import CommandConnection
-from wraft.node.errors import RequestFailed
-from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
-from wraft.node.service import client_server, tokens
-from wraft.node.service.tokens import Tokens
+from wraft.core.recovery import restore_backup
+from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, Rights, Tokens, testing
+from wraft.node._client.client import connector
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._errors import RequestFailed
+from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
+from wraft.node._service import client_server, tokens
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.common.client_token import ClientToken
+from wraft.transport.common.unstable.client_token import ClientToken
 from wraft.transport.tcp import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
@@ -107,7 +106,7 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
 
 
 async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.coordination.client.leases._MAX_INTERVAL", 0.1)
+    monkeypatch.setattr("wraft.coordination._client.leases._MAX_INTERVAL", 0.1)
     async with cluster() as members, Client(members.addresses, members.token, timeout=60) as client:
 
         async def hold() -> None:

@@ -14,7 +14,7 @@ import pytest
 from tests.unit.coordination.client.members import Members, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster
-from wraft.coordination.remote import NodeConnection
+from wraft.coordination.unstable import NodeConnection
 from wraft.node import Client
 
 

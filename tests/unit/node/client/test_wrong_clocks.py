@@ -11,12 +11,12 @@ import pytest
 from tests.unit.node.client.members import KEY
 from wraft.core import Context, OperationRefused
 from wraft.node import ALL_RIGHTS, Member, Rights
-from wraft.node.client.client import connector
-from wraft.node.client.command_connection import CommandConnection
-from wraft.node.doctor.finding import examine_report
-from wraft.node.member.requests import GetStatus, ListTokens
-from wraft.node.service.rights import Caller
-from wraft.transport.common.client_token import ClientToken
+from wraft.node._client.client import connector
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._doctor.finding import examine_report
+from wraft.node._member.requests import GetStatus, ListTokens
+from wraft.node._service.rights import Caller
+from wraft.transport.common.unstable.client_token import ClientToken
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = pytest.mark.real_clock

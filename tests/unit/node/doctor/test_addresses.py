@@ -6,7 +6,7 @@ import time
 import pytest
 
 from tools.harness.ports import free_ports
-from wraft.node.doctor.environment import (
+from wraft.node._doctor.environment import (
     check_addresses,
     check_certificates,
     check_clocks,

@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core.driver.peer_headers import OtherCluster
-from wraft.node.doctor.finding import check_cluster, check_versions
-from wraft.node.member.requests import Report
+from wraft.core.status import OtherCluster
+from wraft.node._doctor.finding import check_cluster, check_versions
+from wraft.node._member.requests import Report
 
 
 def report(**changes: Any) -> Report:

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from wraft.node.doctor import environment
-from wraft.node.doctor.environment import check_disk_speed, check_free_space, check_open_files
+from wraft.node._doctor import environment
+from wraft.node._doctor.environment import check_disk_speed, check_free_space, check_open_files
 
 
 def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,13 +9,13 @@ from tests.unit.core.cluster import A, B, C
 from tests.unit.node.member.test_member import make_member
 from tests.waiting import eventually
 from wraft.core import NoLeader, Role
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
 
 
 @pytest.fixture(autouse=True)
 def listen_briefly(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.node.member.bootstrap.LISTEN_SECONDS", (0.0, 0.0))
+    monkeypatch.setattr("wraft.node._member.bootstrap.LISTEN_SECONDS", (0.0, 0.0))
 
 
 @pytest.mark.slow
@@ -45,7 +45,7 @@ async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() ->
         for task in init, *writes:
             task.cancel()
         status = a.node.status()  # An outgoing voter would still be needed for an election.
-        assert (status.voters, status.outgoing) == ((A, B, C), ())
+        assert (status.voters, status.configuration.outgoing) == ((A, B, C), ())
         assert await b.node.read(lambda state: state.items) == {"colour": "red"}
 
 

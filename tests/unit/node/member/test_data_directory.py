@@ -12,8 +12,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from wraft.node.data_directory import DataDirectory, Identity, read_identity
-from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.node import DataDirectoryInUse, DataDirectoryRefused
+from wraft.node._data_directory import DataDirectory, Identity, read_identity
 
 MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, key_names=("1" * 16,), state="m:S")
 NEW = msgspec.structs.replace(MEMBER, node_id="b" * 16)
@@ -51,7 +51,7 @@ def test_one_process_at_a_time_can_open_a_directory(tmp_path: Path) -> None:
 def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path) -> None:
     code = (
         "import os, pathlib, signal, sys\n"
-        "from wraft.node.data_directory import DataDirectory\n"
+        "from wraft.node._data_directory import DataDirectory\n"
         "directory = DataDirectory.open(pathlib.Path(sys.argv[1]), create=True)\n"
         "if os.fork() == 0:\n"
         "    directory.close()\n"  # as it does when it leaves the block that it was forked in

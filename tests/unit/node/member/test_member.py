@@ -11,14 +11,14 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core import Config, Context, InvalidConfig, InvalidState, Node
+from wraft.core import Config, Context, InvalidConfig, Node, name_of
+from wraft.core._types import CLOSED
+from wraft.core.errors import InvalidState
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.types import CLOSED, name_of
-from wraft.node.data_directory import default_name
-from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
-from wraft.node.member.member import Member
-from wraft.testing.conformance.waiting import until
+from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member
+from wraft.node._data_directory import default_name
+from wraft.testing.conformance._waiting import until
 from wraft.transport.common import is_member_name
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -47,7 +47,7 @@ async def test_three_members_form_a_cluster() -> None:
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
     assert type(KeyValue.delete("colour")) in get_args(two.command_type)
-    assert two.state_reference == "wraft.core.state_machine.keyvalue:KeyValue"
+    assert two.state_reference == "wraft.core.keyvalue:KeyValue"
 
 
 @pytest.mark.slow
@@ -196,7 +196,7 @@ async def test_members_that_store_nothing_found_a_cluster_of_three() -> None:
     network = MemoryNetwork()
     one, two, three = (make_member(transport=network.transport()) for _ in range(3))
     async with one, two, three:
-        await until(lambda: len(one.node.status().voter_priorities) == 3, "their headers", 60)
+        await until(lambda: len(one.node.status().peers.voter_priorities) == 3, "their headers", 60)
         await one.init(timeout=20)
         assert len(one.node.status().voters) == 3
 

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from wraft.core import InvalidConfig
-from wraft.node.member.network import Network, parts_of
+from wraft.node._member.network import Network, parts_of
 from wraft.transport.tcp import TcpTransport
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 KEY = "0" * 32
 URL = "ws://127.0.0.1/v1"

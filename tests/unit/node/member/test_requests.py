@@ -13,11 +13,11 @@ import msgspec
 import pytest
 
 from wraft.core import Config, Context, RaftError, State
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
-from wraft.node.member.member import Member
-from wraft.node.member.requests import (
+from wraft.node import ALL_RIGHTS, Member, NodeError
+from wraft.node._errors import ExitCode, RequestFailed, exit_code_of, name_of_error
+from wraft.node._member.requests import (
     ChangeMembers,
     GetState,
     GetStatus,
@@ -26,8 +26,8 @@ from wraft.node.member.requests import (
     TakeSnapshot,
     Transfer,
 )
-from wraft.node.service.rights import ALL_RIGHTS, Caller
-from wraft.testing.conformance.waiting import until
+from wraft.node._service.rights import Caller
+from wraft.testing.conformance._waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
 OPERATOR = Caller("", "a test", ALL_RIGHTS)
@@ -82,7 +82,7 @@ async def test_a_json_command_returns_the_result_of_apply(member: Member[Any]) -
     assert await result(member, GetState(10, local=True)) == {"items": {"k": "v"}}
     failed = await failure(member, propose({"type": "unknown"}))
     assert failed.code == ExitCode.FAILED
-    assert "not a command of wraft.core.state_machine.keyvalue:KeyValue: " in str(failed)
+    assert "not a command of wraft.core.keyvalue:KeyValue: " in str(failed)
 
 
 async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -> None:
@@ -173,14 +173,16 @@ async def test_members_and_the_leader_can_be_changed() -> None:
         make_member(KeyValue(), network, bootstrap=False) as c,
     ):
         await until(
-            lambda: len(b.node.status().voters) == 3 and b.node.status().settled, "voters", 60
+            lambda: len(b.node.status().voters) == 3 and b.node.status().configuration.settled,
+            "voters",
+            60,
         )
         assert await result(b, Transfer(10, c.node_id)) == c.node_id
         assert await result(b, ChangeMembers(30, demote=(a.node_id,))) > 0
         assert a.node_id in c.node.status().learners
         for _ in range(2):  # removing a member again is not an error
             await result(b, ChangeMembers(30, remove=(a.node_id,)))
-            assert c.node.status().tombstones == (a.node_id,)
+            assert c.node.status().configuration.tombstones == (a.node_id,)
         failed = await failure(b, ChangeMembers(30, remove=("0" * 16,)))
         assert failed.error == "OperationRefused"
         assert "there is no member 0000000000000000" in str(failed)

@@ -5,10 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.errors import UnknownState
-from wraft.node.member.state_loader import load_state
+from wraft.node import UnknownState, load_state
 
-KEY_VALUE = "wraft.core.state_machine.keyvalue:KeyValue"
+KEY_VALUE = "wraft.core.keyvalue:KeyValue"
 
 
 @pytest.fixture
@@ -43,7 +42,7 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         (f"{KEY_VALUE}.items.more", "has no KeyValue.items.more"),
         ("wraft.core:__doc__", "is not a class or function"),
         (
-            "wraft.core.state_machine.commands:CommandMethod",
+            "wraft.core._state_machine.commands:CommandMethod",
             "cannot be called without arguments: TypeError",
         ),
         ("wraft.core:Config", "it has no @command"),

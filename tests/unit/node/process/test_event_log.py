@@ -5,9 +5,8 @@ from typing import Any, get_args
 
 import pytest
 
-from wraft.core import Role
-from wraft.core.observability import events
-from wraft.node.process.log import TransportEvent, log_event, message_of
+from wraft.core import Role, events
+from wraft.node._process.log import TransportEvent, log_event, message_of
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
 from wraft.transport.common import LossReason

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from wraft.node.process import log
+from wraft.node._process import log
 
 
 @pytest.fixture(autouse=True)

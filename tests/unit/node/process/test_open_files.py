@@ -2,8 +2,8 @@
 
 import resource
 
-from wraft.cli.open_files import raise_file_limit
-from wraft.node.process.member_process import OPEN_FILES
+from wraft.cli.unstable.open_files import raise_file_limit
+from wraft.node._process.member_process import OPEN_FILES
 
 
 def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core.observability import events
-from wraft.node.errors import ExitCode
-from wraft.node.process.member_process import Shutdown
+from wraft.core import events
+from wraft.node._errors import ExitCode
+from wraft.node._process.member_process import Shutdown
 
 
 @pytest.mark.parametrize(
@@ -70,7 +70,7 @@ async def test_a_signal_ends_a_process_whose_disk_is_full() -> None:
 
 BLOCKED = """
 import asyncio
-from wraft.node.process.member_process import Shutdown
+from wraft.node._process.member_process import Shutdown
 
 async def main() -> None:
     shutdown = Shutdown()

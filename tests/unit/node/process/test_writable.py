@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from wraft.node.cli.doctor import examine_running
-from wraft.node.process import member_process
+from wraft.node._cli.doctor import examine_running
+from wraft.node._process import member_process
 
 pytestmark = pytest.mark.real_clock
 

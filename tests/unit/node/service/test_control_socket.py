@@ -13,11 +13,11 @@ import msgspec
 import pytest
 
 from wraft.core import NoLeader
-from wraft.node import Client, NotConnected
-from wraft.node.client.command_connection import CommandConnection, call_member
-from wraft.node.data_directory import Identity
-from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
-from wraft.node.member.requests import (
+from wraft.node import Client, DataDirectoryRefused, NotConnected
+from wraft.node._client.command_connection import CommandConnection, call_member
+from wraft.node._data_directory import Identity
+from wraft.node._errors import ExitCode, RequestFailed
+from wraft.node._member.requests import (
     GetState,
     GetStatus,
     Propose,
@@ -26,14 +26,14 @@ from wraft.node.member.requests import (
     Transfer,
     decode_request,
 )
-from wraft.node.service.client_server import ClientServer, Handle
-from wraft.node.service.control_socket import (
+from wraft.node._service.client_server import ClientServer, Handle
+from wraft.node._service.control_socket import (
     MAX_REQUEST_BYTES,
     ControlServer,
     LocalConnector,
     socket_address,
 )
-from wraft.node.service.messages import Hello, encode
+from wraft.node._service.messages import Hello, encode
 
 pytestmark = pytest.mark.real_clock
 

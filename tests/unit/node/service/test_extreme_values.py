@@ -19,18 +19,19 @@ import msgspec
 import pytest
 
 from wraft.coordination import Coordination
-from wraft.coordination.state import commands, queries
+from wraft.coordination._state import commands, queries
 from wraft.core import Config, Node, Role
-from wraft.core.consensus.membership.other_clusters import own_header
-from wraft.core.consensus.raft import Raft
+from wraft.core._consensus.membership.other_clusters import own_header
+from wraft.core._consensus.raft import Raft
+from wraft.core._state_machine.sessions import SessionCommands
+from wraft.core._wire import messages as raft_messages
+from wraft.core._wire.codec import MESSAGE_VERSION
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
-from wraft.core.state_machine.sessions import SessionCommands
-from wraft.core.wire import messages as raft_messages
-from wraft.core.wire.codec import MESSAGE_VERSION
-from wraft.node.member import requests
-from wraft.node.service import messages as client_messages
-from wraft.node.service.client_server import ClientServer
-from wraft.node.service.rights import ALL_RIGHTS, Caller
+from wraft.node import ALL_RIGHTS
+from wraft.node._member import requests
+from wraft.node._service import messages as client_messages
+from wraft.node._service.client_server import ClientServer
+from wraft.node._service.rights import Caller
 
 CONFIG = Config(heartbeat_interval=0.25, election_timeout=1.0)
 MEMBERS = tuple(letter * 16 for letter in "abc")
@@ -197,7 +198,7 @@ class Cluster:
         await asyncio.sleep(0.01)
         for member in self.members:
             status = member.node.status()
-            assert status.snapshot_index == status.applied_index, case
+            assert status.log.snapshot_index == status.applied_index, case
         await self.stack.aclose()
         await self.start()
 

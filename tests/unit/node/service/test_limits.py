@@ -13,13 +13,14 @@ from tests.unit.coordination.client.members import member
 from tests.unit.node.client.members import cluster
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Put
-from wraft.coordination.state import queries as q
+from wraft.coordination._state import queries as q
 from wraft.core import TooLarge
-from wraft.node.member import requests as r
-from wraft.node.service import budget
-from wraft.node.service import messages as m
-from wraft.node.service.client_server import ClientServer
-from wraft.node.service.rights import Caller, Rights
+from wraft.node import Rights
+from wraft.node._member import requests as r
+from wraft.node._service import budget
+from wraft.node._service import messages as m
+from wraft.node._service.client_server import ClientServer
+from wraft.node._service.rights import Caller
 
 SLOW = 0.05
 """Virtual seconds that an expensive query takes."""

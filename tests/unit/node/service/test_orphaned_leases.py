@@ -9,9 +9,8 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.unit.node.service.test_rights import WORKER, program
 from wraft.coordination import Cluster
-from wraft.node.service.rights import ALL_RIGHTS, Rights
-from wraft.node.service.tokens import Tokens
-from wraft.transport.common.client_token import ClientToken
+from wraft.node import ALL_RIGHTS, Rights, Tokens
+from wraft.transport.common.unstable.client_token import ClientToken
 
 
 @pytest.mark.parametrize("rights", [WORKER, ALL_RIGHTS])

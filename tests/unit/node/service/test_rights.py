@@ -18,18 +18,19 @@ from tests.unit.coordination.client.members import member, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
-from wraft.coordination.remote import Access
-from wraft.coordination.state import commands as c
-from wraft.coordination.state import queries as q
+from wraft.coordination._state import commands as c
+from wraft.coordination._state import queries as q
+from wraft.coordination.unstable import Access
 from wraft.core import Context, Node, command
-from wraft.core.clients import FAILED, SessionCommands
-from wraft.core.state_machine.introspection import types_of_apply
-from wraft.node import Client, PermissionDenied
-from wraft.node.errors import ExitCode
-from wraft.node.member import requests as r
-from wraft.node.service import messages as m
-from wraft.node.service.client_server import ClientServer
-from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard, Rights
+from wraft.core._state_machine.introspection import types_of_apply
+from wraft.core._state_machine.sessions import SessionCommands
+from wraft.core._wire.messages import FAILED
+from wraft.node import ALL_RIGHTS, Client, PermissionDenied, Rights
+from wraft.node._errors import ExitCode
+from wraft.node._member import requests as r
+from wraft.node._service import messages as m
+from wraft.node._service.client_server import ClientServer
+from wraft.node._service.rights import Caller, Guard
 
 WORKER = Rights(read=("config/",), write=("jobs/",))
 FOR_ADMINS = (

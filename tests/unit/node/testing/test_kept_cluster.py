@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from tests.unit.core.test_keepers import Items
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.keyvalue import KeyValue
 from wraft.node.testing import LocalCluster
 
 pytestmark = pytest.mark.real_clock

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from wraft.core import Journal
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
-from wraft.testing.conformance.waiting import turns
+from wraft.testing.conformance._waiting import turns
 
 APP = "todo"
 CLUSTER = "0123456789abcdef"

@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.storage.indexeddb.support import NAME, settled, until_open
 from wraft.core import StorageError
-from wraft.storage.indexeddb.connection import DatabaseConnection, open_connection
+from wraft.storage.indexeddb._connection import DatabaseConnection, open_connection
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeRequest
 
 

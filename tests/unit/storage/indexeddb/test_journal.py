@@ -1,7 +1,7 @@
 import pytest
 
-from wraft.core import JournalDamaged
-from wraft.storage.indexeddb.journal import Block, Checkpoint, Records, encode_block, read_blocks
+from wraft.core.errors import JournalDamaged
+from wraft.storage.indexeddb._journal import Block, Checkpoint, Records, encode_block, read_blocks
 
 
 def read(*blocks: Block) -> tuple[bytes | None, list[bytes], int]:

@@ -4,14 +4,8 @@ import pytest
 
 from tests.unit.storage.indexeddb.support import APP, CLUSTER, MEMBER, NAME, SYNCED_NAME
 from wraft.core import InvalidConfig
-from wraft.storage.indexeddb.journal import (
-    JOURNAL,
-    SYNCED,
-    check_name,
-    journal_name,
-    parse_name,
-    synced_name,
-)
+from wraft.storage.indexeddb import JOURNAL, SYNCED, journal_name, synced_name
+from wraft.storage.indexeddb._journal import check_name, parse_name
 
 
 def test_a_name_has_app_cluster_member_and_purpose() -> None:

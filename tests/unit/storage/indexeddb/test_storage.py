@@ -14,7 +14,8 @@ from tests.unit.storage.indexeddb.support import (
     settled,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import StorageError, StorageFull
+from wraft.core import StorageError
+from wraft.core.errors import StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage

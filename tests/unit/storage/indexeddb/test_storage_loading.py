@@ -11,17 +11,12 @@ from tests.unit.storage.indexeddb.support import (
     opened,
     settled,
 )
-from wraft.core import (
-    JournalDamaged,
-    StorageError,
-    StorageFailed,
-    UnsupportedVersion,
-    WrongJournal,
-)
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, StorageFailed, UnsupportedVersion, WrongJournal
 from wraft.storage.indexeddb import IndexedDbStorage
-from wraft.storage.indexeddb.connection import PAGE
+from wraft.storage.indexeddb._connection import PAGE
+from wraft.storage.indexeddb._journal import Records, encode_block
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeUint8Array
-from wraft.storage.indexeddb.journal import Records, encode_block
 
 
 async def test_a_journal_of_several_pages_loads() -> None:

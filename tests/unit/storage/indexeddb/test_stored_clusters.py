@@ -15,10 +15,11 @@ from tests.unit.storage.indexeddb.support import (
     loaded,
     opened,
 )
-from wraft.core import InvalidConfig, JournalDamaged, StorageError
+from wraft.core import InvalidConfig, StorageError
+from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb import SYNCED, clear, clusters, find_member, journal_name, usage
+from wraft.storage.indexeddb._journal import FORMAT, HEAD
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, StoredDatabase
-from wraft.storage.indexeddb.journal import FORMAT, HEAD
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
 

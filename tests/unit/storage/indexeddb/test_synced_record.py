@@ -1,8 +1,10 @@
 import pytest
 
 from tests.unit.storage.indexeddb.support import SYNCED_NAME, Answers, settled
-from wraft.core import JournalDamaged, StorageError, StorageFull
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, StorageFull
 from wraft.storage.indexeddb import SyncedData, SyncedRecordStore
+from wraft.storage.indexeddb._journal import Checkpoint, Records, encode_block
 from wraft.storage.indexeddb.fake import (
     FakeIndexedDb,
     FakeJsError,
@@ -10,7 +12,6 @@ from wraft.storage.indexeddb.fake import (
     FakeUint8Array,
     fake_browser,
 )
-from wraft.storage.indexeddb.journal import Checkpoint, Records, encode_block
 
 
 async def loaded(databases: FakeIndexedDb) -> SyncedData:

@@ -5,9 +5,9 @@ from typing import Any, TypeVar
 
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import journal_prefix
+from wraft.storage.localstorage._journal import LocalJournal
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.storage.localstorage.journal import LocalJournal
 
 T = TypeVar("T")
 

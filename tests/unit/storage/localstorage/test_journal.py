@@ -1,9 +1,9 @@
 import pytest
 
 from tests.unit.storage.localstorage.support import PREFIX
-from wraft.core import JournalDamaged
+from wraft.core.errors import JournalDamaged
+from wraft.storage.localstorage._journal import encode_checkpoint, pack, read_journal
 from wraft.storage.localstorage.fake import FakeArea, Missing
-from wraft.storage.localstorage.journal import encode_checkpoint, pack, read_journal
 
 R1, R2, R3, R4 = (f"r{number:012d}" for number in range(1, 5))
 

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER
 from wraft.core import InvalidConfig
 from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix
-from wraft.storage.localstorage.journal import sequence_of
+from wraft.storage.localstorage._journal import sequence_of
 
 
 def test_each_prefix_starts_with_the_one_before() -> None:

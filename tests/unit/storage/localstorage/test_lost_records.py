@@ -9,12 +9,13 @@ import pytest
 
 from tests.unit.storage.localstorage.browser import NAMES, FakeBrowser
 from tests.waiting import eventually
-from wraft.core import Journal, StorageError, StorageFull
+from wraft.core import Journal, StorageError
+from wraft.core.errors import StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import LocalStorage
-from wraft.testing.conformance.waiting import turns
+from wraft.testing.conformance._waiting import turns
 
 
 class Member(FakeBrowser):

@@ -9,10 +9,11 @@ from typing import Any
 import pytest
 
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_MEMBER, PREFIX
-from wraft.core import StorageError, StorageInUse
+from wraft.core import StorageError
+from wraft.core.errors import StorageInUse
 from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage import lock_member
 from wraft.storage.localstorage.fake import Missing
-from wraft.storage.localstorage.stored_clusters import lock_member
 
 
 class Proxy:

@@ -2,8 +2,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from wraft.storage.localstorage.area import code_units
-from wraft.storage.localstorage.journal import is_packed, pack, packed_units, unpack
+from wraft.storage.localstorage._area import code_units
+from wraft.storage.localstorage._journal import is_packed, pack, packed_units, unpack
 
 
 @given(st.binary())

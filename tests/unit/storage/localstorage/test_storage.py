@@ -17,12 +17,13 @@ from tests.unit.storage.localstorage.support import (
     run,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import JournalDamaged, StorageError, StorageFailed, StorageFull
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, StorageFailed, StorageFull
 from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage import local_area
+from wraft.storage.localstorage._journal import OWNER
 from wraft.storage.localstorage._unsynced import Records, UnsyncedJournal, records_of
-from wraft.storage.localstorage.area import local_area
 from wraft.storage.localstorage.fake import FakeArea, Missing
-from wraft.storage.localstorage.journal import OWNER
 
 FIRST = f"{PREFIX}r000000000001"
 

@@ -23,7 +23,7 @@ from tests.unit.storage.localstorage.support import (
     opened,
     run,
 )
-from wraft.core import JournalDamaged, StorageFull
+from wraft.core.errors import JournalDamaged, StorageFull
 from wraft.storage.localstorage import clear, clusters
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
 from wraft.storage.localstorage.fake import FakeArea

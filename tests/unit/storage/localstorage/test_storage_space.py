@@ -13,12 +13,11 @@ from tests.unit.storage.localstorage.support import (
     loaded,
     opened,
 )
-from wraft.core import JournalDamaged, StorageFull
-from wraft.storage.localstorage import journal_prefix
+from wraft.core.errors import JournalDamaged, StorageFull
+from wraft.storage.localstorage import QUOTA, journal_prefix
+from wraft.storage.localstorage._journal import is_packed
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
-from wraft.storage.localstorage.area import QUOTA
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.storage.localstorage.journal import is_packed
 
 
 def full(records: int = 40, size: int = 100) -> tuple[FakeArea, UnsyncedJournal]:

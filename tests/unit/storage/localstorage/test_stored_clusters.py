@@ -13,17 +13,19 @@ from tests.unit.storage.localstorage.support import (
     opened,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import InvalidConfig, JournalDamaged
+from wraft.core import InvalidConfig
+from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
-from wraft.storage.localstorage import QUOTA, journal_prefix
-from wraft.storage.localstorage.fake import FakeArea, Missing
-from wraft.storage.localstorage.stored_clusters import (
+from wraft.storage.localstorage import (
+    QUOTA,
     clear,
     clusters,
     find_member,
     free_space,
-    remove_orphans,
+    journal_prefix,
 )
+from wraft.storage.localstorage._stored_clusters import remove_orphans
+from wraft.storage.localstorage.fake import FakeArea, Missing
 
 FOREIGN = {
     "theme": "dark",

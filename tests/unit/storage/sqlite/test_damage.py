@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import files, flip, killed, loaded, size, written
-from wraft.core import Journal, JournalDamaged, StorageError, WrongJournal
-from wraft.storage.sqlite import journal
+from wraft.core import Journal, StorageError
+from wraft.core.errors import JournalDamaged, WrongJournal
+from wraft.storage.sqlite import _journal as journal
 
 pytestmark = pytest.mark.real_clock
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, files, killed, loaded
-from wraft.core import JournalDamaged, StorageInUse, WrongJournal
-from wraft.storage.sqlite.database import Database
+from wraft.core.errors import JournalDamaged, StorageInUse, WrongJournal
+from wraft.storage.sqlite._database import Database
 
 pytestmark = pytest.mark.real_clock
 

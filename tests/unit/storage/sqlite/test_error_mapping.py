@@ -3,8 +3,9 @@ from pathlib import Path
 
 import pytest
 
-from wraft.core import JournalDamaged, StorageError, StorageFull, StorageInUse
-from wraft.storage.sqlite.journal import storage_error
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, StorageFull, StorageInUse
+from wraft.storage.sqlite._journal import storage_error
 
 PATH = Path("/data/member.db")
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from wraft.core import StorageInUse
-from wraft.storage.sqlite.database import JournalLock
+from wraft.core.errors import StorageInUse
+from wraft.storage.sqlite._database import JournalLock
 
 
 @pytest.fixture
@@ -18,7 +18,7 @@ def path(tmp_path: Path) -> Path:
 
 def test_the_lock_excludes_other_processes(path: Path) -> None:
     attempt = (
-        "import pathlib, sys; from wraft.storage.sqlite.database import JournalLock; "
+        "import pathlib, sys; from wraft.storage.sqlite._database import JournalLock; "
         "JournalLock(pathlib.Path(sys.argv[1]))"
     )
     lock = JournalLock(path)

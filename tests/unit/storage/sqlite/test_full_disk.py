@@ -7,7 +7,8 @@ import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
 from tests.unit.storage.sqlite.support import CLUSTER, append, checkpoint, loaded, names, opened
-from wraft.core import StorageError, StorageFull
+from wraft.core import StorageError
+from wraft.core.errors import StorageFull
 from wraft.storage.sqlite import SqliteStorage
 
 pytestmark = pytest.mark.real_clock

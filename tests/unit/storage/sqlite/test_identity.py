@@ -4,9 +4,10 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, files
-from wraft.core import JournalDamaged, StorageError, UnsupportedVersion, WrongJournal
-from wraft.storage.sqlite.database import Database
-from wraft.storage.sqlite.journal import APPLICATION
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
+from wraft.storage.sqlite._database import Database
+from wraft.storage.sqlite._journal import APPLICATION
 
 
 @pytest.fixture

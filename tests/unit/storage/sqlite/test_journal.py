@@ -4,8 +4,8 @@ from collections.abc import Iterator
 import pytest
 
 from wraft.core import Journal
-from wraft.storage.sqlite import journal
-from wraft.storage.sqlite.journal import (
+from wraft.storage.sqlite import _journal as journal
+from wraft.storage.sqlite._journal import (
     ROWS,
     TABLES,
     DamageFound,

@@ -9,7 +9,7 @@ import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, files, loaded
 from wraft.core import Journal, StorageError
-from wraft.storage.sqlite.journal import create_journal
+from wraft.storage.sqlite._journal import create_journal
 
 
 def test_a_new_file_is_private_and_empty(path: Path) -> None:
@@ -28,7 +28,8 @@ def test_a_missing_directory_is_not_created(path: Path) -> None:
 @pytest.mark.parametrize("step", ["journal._fill", "os.link"])
 def test_a_crash_during_creation_leaves_no_journal(path: Path, step: str) -> None:
     code = (
-        f"import os, pathlib, sys\nfrom wraft.storage.sqlite import journal\n{step} = lambda *_: "
+        f"import os, pathlib, sys\nfrom wraft.storage.sqlite import _journal as journal\n"
+        f"{step} = lambda *_: "
         f"os._exit(3)\njournal.create_journal(pathlib.Path(sys.argv[1]), {CLUSTER!r}, 'anna')"
     )
     ended = subprocess.run([sys.executable, "-c", code, path], check=False)

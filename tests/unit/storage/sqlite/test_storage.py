@@ -24,7 +24,8 @@ from tests.unit.storage.sqlite.support import (
     written,
 )
 from tests.waiting import eventually
-from wraft.core import InvalidConfig, JournalDamaged, StorageInUse
+from wraft.core import InvalidConfig
+from wraft.core.errors import JournalDamaged, StorageInUse
 from wraft.storage.sqlite import SqliteStorage
 
 pytestmark = pytest.mark.real_clock

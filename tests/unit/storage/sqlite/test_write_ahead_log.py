@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import flip, size
-from wraft.storage.sqlite.database import check_log
-from wraft.storage.sqlite.journal import DamageFound
+from wraft.storage.sqlite._database import check_log
+from wraft.storage.sqlite._journal import DamageFound
 
 HEADER, FRAME = 32, 24
 

@@ -17,9 +17,11 @@ from tests.unit.storage.sqlite.support import (
     size,
 )
 from tests.waiting import eventually, wait_until
-from wraft.core import StorageError, StorageFull
-from wraft.storage.sqlite import SqliteStorage, database
-from wraft.storage.sqlite.storage import Writer
+from wraft.core import StorageError
+from wraft.core.errors import StorageFull
+from wraft.storage.sqlite import SqliteStorage
+from wraft.storage.sqlite import _database as database
+from wraft.storage.sqlite._storage import Writer
 
 pytestmark = pytest.mark.real_clock
 

@@ -22,7 +22,9 @@ import sys
 from collections.abc import Callable, Sequence
 
 from wraft.core import Journal
-from wraft.storage.sqlite import SqliteStorage, database, journal
+from wraft.storage.sqlite import SqliteStorage
+from wraft.storage.sqlite import _database as database
+from wraft.storage.sqlite import _journal as journal
 
 CLUSTER = "0123456789abcdef"
 CHECKPOINT_EVERY = 23

@@ -1,7 +1,7 @@
 import pytest
 
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.clients import ExactlyOnce
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.clients import ExactlyOnce
 
 
 def test_a_command_is_applied_once_and_has_one_position() -> None:

@@ -1,7 +1,7 @@
 import pytest
 
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.clients import ClientHistory
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.clients import ClientHistory
 
 
 def acknowledged(*names: int) -> ClientHistory:

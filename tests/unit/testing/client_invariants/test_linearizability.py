@@ -1,7 +1,7 @@
 import pytest
 
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.clients import Linearizability, LinearizableReads
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.clients import Linearizability, LinearizableReads
 
 
 def writes(*positions: int) -> Linearizability:

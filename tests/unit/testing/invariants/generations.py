@@ -3,10 +3,10 @@
 from msgspec.structs import replace
 
 from tests.unit.testing.invariants.support import ABC, entry
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.types import CONFIGURATION, next_generation
-from wraft.core.wire.records import Step
-from wraft.testing.invariants.base import Durable
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._types import CONFIGURATION, next_generation
+from wraft.core._wire.records import Step
+from wraft.testing._invariants.base import Durable
 
 NEW = next_generation(1)
 """The first term of the second generation."""

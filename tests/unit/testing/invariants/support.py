@@ -4,16 +4,16 @@ from math import inf
 
 from msgspec import Struct
 
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Output, Write
-from wraft.core.consensus.extension_state import Amnesia
-from wraft.core.consensus.log import Log
-from wraft.core.consensus.progress import PeerProgress
-from wraft.core.consensus.state import Leadership
-from wraft.core.types import COMMAND, Entry, Role
-from wraft.core.wire.records import Step
-from wraft.testing.invariants.base import Durable
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Output, Write
+from wraft.core._consensus.extension_state import Amnesia
+from wraft.core._consensus.log import Log
+from wraft.core._consensus.progress import PeerProgress
+from wraft.core._consensus.state import Leadership
+from wraft.core._types import COMMAND, Entry
+from wraft.core._wire.records import Step
+from wraft.testing._invariants.base import Durable
 
 ABC = Configuration.of("abc")
 

@@ -12,13 +12,13 @@ from tests.unit.testing.invariants.support import (
     leader,
     wrote,
 )
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.effects import Checkpoint, Output, Send
-from wraft.core.consensus.log import Snapshot
-from wraft.core.types import CONFIGURATION, Entry
-from wraft.core.wire.messages import AppendReply, Message, Removal, VoteReply
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.membership import ConfigurationSafety
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.effects import Checkpoint, Output, Send
+from wraft.core._consensus.log import Snapshot
+from wraft.core._types import CONFIGURATION, Entry
+from wraft.core._wire.messages import AppendReply, Message, Removal, VoteReply
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.membership import ConfigurationSafety
 
 of = Configuration.of
 

@@ -2,9 +2,9 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, leader, log
-from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
+from wraft.core._wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
 
 VOTE = VoteReply(1, granted=True, pre=False)
 

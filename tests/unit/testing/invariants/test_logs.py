@@ -13,11 +13,12 @@ from tests.unit.testing.invariants.support import (
     log,
     wrote,
 )
-from wraft.core.consensus.effects import Output
-from wraft.core.consensus.log import Log
-from wraft.core.types import Entry, Role
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.logs import (
+from wraft.core import Role
+from wraft.core._consensus.effects import Output
+from wraft.core._consensus.log import Log
+from wraft.core._types import Entry
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.logs import (
     LeaderAppendOnly,
     LeaderCompleteness,
     LogMatching,

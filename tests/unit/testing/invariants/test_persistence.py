@@ -1,7 +1,7 @@
 import pytest
 
 from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, log
-from wraft.core.wire.messages import (
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     ForwardReply,
@@ -9,9 +9,10 @@ from wraft.core.wire.messages import (
     RequestVote,
     VoteReply,
 )
-from wraft.core.wire.records import Step
-from wraft.testing.invariants import Invariants, InvariantViolated
-from wraft.testing.invariants.persistence import DurableBeforeSend, Monotonic
+from wraft.core._wire.records import Step
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants import Invariants
+from wraft.testing._invariants.persistence import DurableBeforeSend, Monotonic
 
 SENDER = durable("a", 1, 1, term=2, vote="b")
 

@@ -7,11 +7,11 @@ from tests.unit.testing.invariants.support import (
     leader,
     log,
 )
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.progress import PeerProgress
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.promptness import Promptness
+from wraft.core import Config
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.progress import PeerProgress
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.promptness import Promptness
 
 THRIFTY = Config(thrifty_delay=0.005)
 

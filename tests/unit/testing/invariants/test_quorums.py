@@ -10,12 +10,12 @@ from tests.unit.testing.invariants.support import (
     log,
     wrote,
 )
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.log import Log, Snapshot
-from wraft.core.types import CONFIGURATION, Entry
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.base import Durable
-from wraft.testing.invariants.quorums import Quorums
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.log import Log, Snapshot
+from wraft.core._types import CONFIGURATION, Entry
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.base import Durable
+from wraft.testing._invariants.quorums import Quorums
 
 of = Configuration.of
 

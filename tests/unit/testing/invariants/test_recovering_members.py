@@ -7,13 +7,13 @@ from tests.unit.testing.invariants.support import (
     entry,
     log,
 )
-from wraft.core.types import Role
-from wraft.core.wire.messages import AppendReply, Message, RequestVote, VoteReply
-from wraft.core.wire.records import Incarnation, Step
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.base import Durable
-from wraft.testing.invariants.extensions import RecoveringMembers
-from wraft.testing.invariants.logs import LeaderCompleteness
+from wraft.core import Role
+from wraft.core._wire.messages import AppendReply, Message, RequestVote, VoteReply
+from wraft.core._wire.records import Incarnation, Step
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.base import Durable
+from wraft.testing._invariants.extensions import RecoveringMembers
+from wraft.testing._invariants.logs import LeaderCompleteness
 
 
 def committed(*terms: int) -> LeaderCompleteness:

@@ -1,9 +1,9 @@
 import pytest
 
 from tests.unit.testing.invariants.generations import recovered
-from wraft.core.consensus.log import Restored
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.membership import check_forced_cluster
+from wraft.core._consensus.log import Restored
+from wraft.testing import InvariantViolated
+from wraft.testing._invariants.membership import check_forced_cluster
 
 
 def test_a_recovery_keeps_all_entries_and_adds_a_configuration_of_a_new_generation() -> None:

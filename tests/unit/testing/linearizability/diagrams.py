@@ -11,7 +11,7 @@ import re
 from textwrap import dedent
 
 from wraft.testing.linearizability import CompareAndSet, Delete, Get, Operation, Put
-from wraft.testing.linearizability.models import KeyValueInput
+from wraft.testing.linearizability._models import KeyValueInput
 
 KeyValueOperation = Operation[KeyValueInput, str | None]
 

@@ -3,8 +3,8 @@ from hypothesis import strategies as st
 
 from tests.chaos.history import as_command
 from wraft.core import Context
-from wraft.core.state_machine.introspection import apply_function
-from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core._state_machine.introspection import apply_function
+from wraft.core.keyvalue import KeyValue
 from wraft.testing.linearizability import (
     CompareAndSet,
     CounterModel,

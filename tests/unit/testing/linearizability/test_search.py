@@ -24,7 +24,7 @@ from wraft.testing.linearizability import (
     StateModel,
     check,
 )
-from wraft.testing.linearizability.models import KeyValueInput, Value
+from wraft.testing.linearizability._models import KeyValueInput, Value
 
 MODEL = KeyValueModel()
 

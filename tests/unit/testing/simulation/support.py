@@ -1,9 +1,9 @@
 """Simulated clusters without random faults, for tests that cause faults themselves."""
 
-from wraft.core.consensus.raft import Raft
-from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.world import SimulatedWorld
+from wraft.core._consensus.raft import Raft
+from wraft.testing import Profile
+from wraft.testing._simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.world import SimulatedWorld
 
 QUIET = Profile(
     name="quiet",

@@ -7,11 +7,10 @@ from tests.unit.testing.simulation.support import (
     running,
 )
 from wraft.core.errors import Overloaded
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.ledgers import Append
-from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.world import SimulatedWorld
+from wraft.testing import InvariantViolated, Profile
+from wraft.testing._simulation.cluster import SimulatedCluster
+from wraft.testing._simulation.ledgers import Append
+from wraft.testing._simulation.world import SimulatedWorld
 
 
 def test_a_member_with_a_flipped_bit_does_not_start_until_that_is_repaired() -> None:

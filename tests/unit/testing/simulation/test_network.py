@@ -1,6 +1,6 @@
-from wraft.testing.simulation.network import Network
-from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.schedule import RandomEvents, Schedule
+from wraft.testing import Profile
+from wraft.testing._simulation.network import Network
+from wraft.testing._simulation.schedule import RandomEvents, Schedule
 
 
 class Fixture:

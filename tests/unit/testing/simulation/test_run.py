@@ -2,9 +2,15 @@ import pytest
 from msgspec.structs import replace
 
 from wraft.core.errors import InvalidConfig
-from wraft.testing import PROFILES, Profile, SimulationFailed, profile_of, simulate
-from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.world import SimulatedWorld, check_states
+from wraft.testing import (
+    PROFILES,
+    InvariantViolated,
+    Profile,
+    SimulationFailed,
+    profile_of,
+    simulate,
+)
+from wraft.testing._simulation.world import SimulatedWorld, check_states
 
 
 @pytest.mark.parametrize(

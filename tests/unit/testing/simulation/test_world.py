@@ -6,11 +6,11 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from wraft.core.consensus import election
-from wraft.core.consensus.effects import Input, Output
+from wraft.core._consensus import election
+from wraft.core._consensus.effects import Input, Output
 from wraft.core.errors import InvariantBroken, NoLeader
 from wraft.testing import PROFILES, SimulationFailed, simulate
-from wraft.testing.simulation.member import ObservedRaft, SimulatedMember
+from wraft.testing._simulation.member import ObservedRaft, SimulatedMember
 
 CRASHES = PROFILES["crashes"]
 

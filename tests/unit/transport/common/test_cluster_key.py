@@ -4,16 +4,12 @@ import hashlib
 
 import pytest
 
-from wraft.transport.common.cluster_key import (
-    Durability,
-    InvalidInvitationError,
-    Kind,
-    cluster_name,
+from wraft.transport.common import Durability, InvalidInvitationError, Kind, cluster_name, new_key
+from wraft.transport.common.unstable.cluster_key import (
     durability_of,
     is_key,
     key_bytes,
     kind_of,
-    new_key,
     parse_invitation,
     parse_keys,
     room_id,

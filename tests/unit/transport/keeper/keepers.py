@@ -15,9 +15,9 @@ from tools.harness.ports import free_ports
 from wraft.core import Node
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
-from wraft.transport.common import ConnectionSettings
-from wraft.transport.common.cluster_key import Kind, new_key
-from wraft.transport.keeper import KeeperEvent, frames
+from wraft.transport.common import ConnectionSettings, Kind, new_key
+from wraft.transport.keeper import KeeperEvent
+from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 SETTINGS = ConnectionSettings(ping_interval=0.05, dead_after=60)

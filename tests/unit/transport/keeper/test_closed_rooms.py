@@ -11,9 +11,10 @@ from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, TappedKeeper
 from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer
-from wraft.keeper.copies import COPY_BYTES
-from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
+from wraft.keeper._copies import COPY_BYTES
+from wraft.keeper._sqlite import FILE_NAME
+from wraft.transport.keeper import SourceStatus, follow, view_key_of
+from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock

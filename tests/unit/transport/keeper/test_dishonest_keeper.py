@@ -11,9 +11,9 @@ from websockets.asyncio.client import connect
 
 from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
 from tests.waiting import eventually
-from wraft.core.types import COMMAND, NOOP, SKIPPED, Entry
-from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import (
+from wraft.core._types import COMMAND, NOOP, SKIPPED, Entry
+from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core._wire.messages import (
     AppendEntries,
     FetchLog,
     FetchReply,
@@ -22,16 +22,10 @@ from wraft.core.wire.messages import (
     Removal,
     SnapshotReply,
 )
-from wraft.transport.keeper import frames
+from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper import view_key_of
+from wraft.transport.keeper._sealing import Forged, LogKey, open_reply, seal_request, signer_of
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.keeper.sealing import (
-    Forged,
-    LogKey,
-    open_reply,
-    seal_request,
-    signer_of,
-    view_key_of,
-)
 
 KEY = "1" * 32
 LOG = (Entry(5, 2, NOOP, b""), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
@@ -152,7 +146,7 @@ async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
     room.keepers[0].tamper = tamper
     async with room.visit("bob") as bob:
         await eventually(lambda: "forged" in bob.error)
-        assert (bob.node.status().last_log_index, bob.node.status().error) == (0, None)
+        assert (bob.node.status().log.last_index, bob.node.status().error) == (0, None)
         room.keepers[0].tamper = lambda frame: [frame]
         assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
 
@@ -173,15 +167,15 @@ async def test_a_server_without_the_key_cannot_commit_a_write(room: Room) -> Non
             write = asyncio.create_task(ann.node.propose("lost"))
         await eventually(lambda: ann.node.status().leader is None)
         status, polls = ann.node.status(), list[FetchLog]()
-        assert status.last_log_index > status.commit_index
+        assert status.log.last_index > status.commit_index
 
         def tamper(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
             if not isinstance(frame, frames.Raft):
                 return [frame]
-            reply, last = decode_message(frame.payload), status.last_log_index
+            reply, last = decode_message(frame.payload), status.log.last_index
             assert isinstance(reply, FetchReply)
             polls.append(reply.request)
-            lie = FetchReply(status.term, last, status.last_log_term, last, reply.request, None)
+            lie = FetchReply(status.term, last, status.log.last_term, last, reply.request, None)
             return [replace(frame, payload=encode_message(lie))]
 
         impostor.tamper = tamper

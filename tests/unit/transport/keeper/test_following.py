@@ -12,10 +12,11 @@ from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, Tamper
 from tests.waiting import eventually
 from wraft.core import Viewer
-from wraft.core.journal.forced_recovery import force_new_cluster
-from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import FetchReply
-from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
+from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core._wire.messages import FetchReply
+from wraft.core.recovery import force_new_cluster
+from wraft.transport.keeper import SourceStatus, follow, view_key_of
+from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock
@@ -87,7 +88,9 @@ async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
         notified = ann.node.status().commit_index
         await ann.node.propose("last words")
         await eventually(
-            lambda: all(one.match_index > notified for one in ann.node.status().progress.values())
+            lambda: all(
+                one.match_index > notified for one in ann.node.status().peers.progress.values()
+            )
         )
     for keeper in room.keepers[there:]:
         await keeper.stop()

@@ -11,11 +11,12 @@ from msgspec.structs import replace
 from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
 from tests.waiting import eventually
 from wraft.core import NoLeader, OperationRefused, OutcomeUnknown, Stopped
-from wraft.core.wire.codec import encode_message
-from wraft.core.wire.messages import FetchLog
-from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.common.cluster_key import new_key
-from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
+from wraft.core._wire.codec import encode_message
+from wraft.core._wire.messages import FetchLog
+from wraft.keeper._sqlite import FILE_NAME
+from wraft.transport.common import new_key
+from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy
+from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 pytestmark = pytest.mark.real_clock

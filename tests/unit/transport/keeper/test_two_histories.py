@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from tests.unit.transport.keeper.keepers import Room, Tamper
 from tests.unit.transport.keeper.test_following import watch
 from tests.waiting import eventually
-from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import FetchReply
-from wraft.transport.keeper import frames
+from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core._wire.messages import FetchReply
+from wraft.transport.keeper import _frames as frames
 
 pytestmark = pytest.mark.real_clock
 

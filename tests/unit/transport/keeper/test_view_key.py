@@ -4,15 +4,11 @@ import hmac
 
 import pytest
 
-from wraft.transport.common.cluster_key import (
-    InvalidInvitationError,
-    ViewKey,
-    hide_keys,
-    parse_invitation,
-)
+from wraft.transport.common import InvalidInvitationError, ViewKey
+from wraft.transport.common.unstable.cluster_key import hide_keys, parse_invitation
 from wraft.transport.keeper import view_key_of
+from wraft.transport.keeper._sealing import signer_of
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.keeper.sealing import signer_of
 
 KEY = "0123456789abcdef" * 2
 VIEW = ViewKey(bytes(range(16)), bytes(range(32)))

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.transport.tcp.addresses import Address, AddressBook, Addresses
+from wraft.transport.tcp._addresses import Address, AddressBook, Addresses
 
 ONE, TWO = "1" * 16, "2" * 16
 

@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.transport.tcp import parse_address
-from wraft.transport.tcp.addresses import Address, OwnAddresses
+from wraft.transport.tcp._addresses import Address, OwnAddresses
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.transport.tcp.authority import Authority
 from wraft.transport.tcp import CertificateFiles
-from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
+from wraft.transport.tcp._certificates import Certificates, DerivedCertificates
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 

@@ -8,7 +8,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import connected
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.common.framing import MAX_FRAME
+from wraft.transport.common.unstable.framing import MAX_FRAME
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 async def test_a_silent_stranger_is_disconnected(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp.mesh.CONNECT_TIMEOUT", 0.1)
+    monkeypatch.setattr("wraft.transport.tcp._mesh.CONNECT_TIMEOUT", 0.1)
     member = await start(1)
     reader, writer = await asyncio.open_connection("127.0.0.1", member.transport.port)
     assert await reader.read() == b""
@@ -27,7 +27,7 @@ async def test_who_sends_much_before_the_proof_is_disconnected(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Here the limit is so low that not even a member can keep it."""
-    monkeypatch.setattr("wraft.transport.tcp.connection._MAX_UNPROVED", 1000)
+    monkeypatch.setattr("wraft.transport.tcp._connection._MAX_UNPROVED", 1000)
     member = await start(1)
     other = await start(2, join=member.address)
     await eventually(lambda: other.events, "it is refused")

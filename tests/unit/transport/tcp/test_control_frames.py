@@ -3,8 +3,8 @@
 import msgspec
 import pytest
 
-from wraft.transport.common.framing import FrameError
-from wraft.transport.tcp.control_frames import Identity, NotAccepted, PeerInfo, Prover, decode_info
+from wraft.transport.common.unstable.framing import FrameError
+from wraft.transport.tcp._control_frames import Identity, NotAccepted, PeerInfo, Prover, decode_info
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 CLIENT, SERVER, OTHER = b"c" * 32, b"s" * 32, b"o" * 32

@@ -1,6 +1,6 @@
 """A member connects to the peers that it needs, or to all if it reaches none of these."""
 
-from wraft.transport.tcp.mesh import Interest
+from wraft.transport.tcp._mesh import Interest
 
 
 def test_others_are_accepted_unless_the_member_refuses_them() -> None:

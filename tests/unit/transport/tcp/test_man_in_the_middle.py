@@ -17,7 +17,7 @@ from tests.unit.transport.tcp.members import KEY
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
-from wraft.transport.tcp.certificates import Certificates
+from wraft.transport.tcp._certificates import Certificates
 
 pytestmark = pytest.mark.real_clock
 

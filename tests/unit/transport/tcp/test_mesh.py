@@ -9,7 +9,7 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import check_messages, connected, run_program
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.transport.tcp import dialer
+from wraft.transport.tcp import _dialer as dialer
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

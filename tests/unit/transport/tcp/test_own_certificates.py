@@ -17,7 +17,8 @@ from wraft.coordination import Coordination
 from wraft.core import InvalidConfig
 from wraft.node import Member
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.tcp import CertificateFiles, TcpClient, certificates
+from wraft.transport.tcp import CertificateFiles, TcpClient
+from wraft.transport.tcp import _certificates as certificates
 
 pytestmark = pytest.mark.real_clock
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from wraft.transport.tcp.listener import PendingConnections
+from wraft.transport.tcp._listener import PendingConnections
 
 
 class FakeConnection:

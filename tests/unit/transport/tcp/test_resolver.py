@@ -6,8 +6,8 @@ import threading
 
 import pytest
 
-from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.dialer import Resolver
+from wraft.transport.tcp._addresses import Address
+from wraft.transport.tcp._dialer import Resolver
 
 pytestmark = pytest.mark.real_clock
 

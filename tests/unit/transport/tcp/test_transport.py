@@ -142,7 +142,7 @@ async def test_only_needed_peers_are_connected(start: StartMember) -> None:
 async def test_a_new_member_dials_without_waiting_to_be_needed(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp.mesh._ALONE_TIMEOUT", 3600)
+    monkeypatch.setattr("wraft.transport.tcp._mesh._ALONE_TIMEOUT", 3600)
     one = await start(1)
     new = Member(2, join=one.address)
     new.transport.choose_peers(frozenset(), accept_others=True)

@@ -6,7 +6,7 @@ from random import Random
 from typing import Any, Protocol
 
 from tests.unit.transport.common.virtual_clock import VirtualClock
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 
 class Process(Protocol):

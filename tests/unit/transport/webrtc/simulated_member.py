@@ -8,13 +8,13 @@ from typing import TypeVar
 
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
-from wraft.transport.common import ConnectionSettings, LossReason, PeerLost
-from wraft.transport.common.events import Callbacks, SupersededBy
-from wraft.transport.common.fencing import IncarnationHistory
+from wraft.transport.common import ConnectionSettings, LossReason, PeerLost, SupersededBy
+from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable.fencing import IncarnationHistory
 from wraft.transport.webrtc import IceServer, TransportEvent
-from wraft.transport.webrtc.mesh.mesh import Mesh
-from wraft.transport.webrtc.mesh.peers import Peering
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._mesh.mesh import Mesh
+from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 KEY = "0" * 32
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16

@@ -11,8 +11,8 @@ from typing import Protocol
 
 from tests.unit.transport.common.virtual_clock import VirtualClock
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer
-from wraft.transport.webrtc.mesh.peers import Peering
-from wraft.transport.webrtc.signalling.signals import Candidate
+from wraft.transport.webrtc._mesh.peers import Peering
+from wraft.transport.webrtc._signalling.signals import Candidate
 
 
 class Owner(Protocol):

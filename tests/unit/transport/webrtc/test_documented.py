@@ -4,8 +4,8 @@ import hmac
 import json
 
 from tools.harness.repository import ROOT
-from wraft.transport.webrtc.signalling import signals as signal_bodies
-from wraft.transport.webrtc.signalling.signals import Authenticator
+from wraft.transport.webrtc._signalling import signals as signal_bodies
+from wraft.transport.webrtc._signalling.signals import Authenticator
 
 DOCUMENT = (ROOT / "docs/reference/webrtc.md").read_text()
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web.builder.pyodide import Pyodide, open_pyodide
+from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 
 REPOSITORY = Path(__file__).parents[4]
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
-from wraft.web.builder.archives import MODULES, Program, imports_of, pack, split_files
-from wraft.web.builder.pyodide import Pyodide, open_pyodide
+from wraft.web._tools.builder.archives import MODULES, Program, imports_of, pack, split_files
+from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
 
 
 def make_wheel(folder: Path, name: str, files: dict[str, str]) -> Path:
@@ -37,7 +37,7 @@ def test_pages_get_what_they_import_and_each_app_gets_its_own(
     pyodide: Pyodide, tmp_path: Path
 ) -> None:
     used = '"""A docstring."""\nimport colorsys\ndef check(): assert 0 > 1, "a check"'
-    files = {"wraft/used.py": used, "wraft/fake.py": "", "wraft/web/builder/site.py": ""}
+    files = {"wraft/used.py": used, "wraft/fake.py": "", "wraft/web/_tools/builder/site.py": ""}
     shell = Program([make_wheel(tmp_path, "shell", files)], ["import wraft.used"])
     drawn = {"drawn/__init__.py": "", "drawn/picture.svg": "", "drawn/old.py": "print 'old'"}
     one = Program([make_wheel(tmp_path, "drawn", drawn)], ["import missing", "import sched"])

@@ -8,14 +8,8 @@ from typing import Any
 
 import pytest
 
-from wraft.web.builder.pages import (
-    PARTS,
-    app_page,
-    front_page,
-    service_worker,
-    static_part,
-)
-from wraft.web.builder.project import App
+from wraft.web._tools.builder.pages import PARTS, app_page, front_page, service_worker, static_part
+from wraft.web._tools.builder.project import App
 
 APP = App(Path("/apps/x"), "x", "x", "x:X", "A <b> & c", 'Says "hello"', ())
 

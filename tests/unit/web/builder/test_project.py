@@ -6,14 +6,9 @@ from pathlib import Path
 import pytest
 
 from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, TABLE, MakeApp
-from wraft.web.builder import BuildError
-from wraft.web.builder.pages import app_page
-from wraft.web.builder.project import (
-    default_cache,
-    files_of,
-    find_app,
-    read_app,
-)
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.pages import app_page
+from wraft.web._tools.builder.project import default_cache, files_of, find_app, read_app
 
 
 def test_only_origins_can_be_trusted(make_app: MakeApp) -> None:

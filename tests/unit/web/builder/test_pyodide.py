@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web.builder import BuildError
-from wraft.web.builder.pyodide import Pyodide, npm_package
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.pyodide import Pyodide, npm_package
 
 FAKE_NPM = """#!/bin/sh
 mkdir -p node_modules/pyodide

@@ -14,24 +14,24 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
-from wraft.core.state_machine.releases import (
+from wraft.core._state_machine.releases import (
     extract,
     is_released,
-    name_of,
     read_release,
+    release_name,
     releases_in,
     releases_of,
 )
-from wraft.core.state_machine.timeline import Contents, Timeline
-from wraft.web.builder import BuildError
-from wraft.web.builder.history import RECORD, check_history, record_of, restore
-from wraft.web.builder.inspection import empty_view, release_app
-from wraft.web.builder.project import read_app
-from wraft.web.builder.pyodide import Pyodide
-from wraft.web.builder.releases import Mode, make_release
-from wraft.web.builder.wheels import Wheelhouse
-from wraft.web.cli import create_app
-from wraft.web.storage.data_file import decode_file, encode_file
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.web._shell.storage.data_file import decode_file, encode_file
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.history import RECORD, check_history, record_of, restore
+from wraft.web._tools.builder.inspection import empty_view, release_app
+from wraft.web._tools.builder.project import read_app
+from wraft.web._tools.builder.pyodide import Pyodide
+from wraft.web._tools.builder.releases import Mode, make_release
+from wraft.web._tools.builder.wheels import Wheelhouse
+from wraft.web._tools.cli import create_app
 
 STATE = """
 from datetime import date
@@ -236,7 +236,10 @@ def test_the_command_of_a_timer_cannot_be_renamed(project: Project, command: str
         ({"# more": "def show(self):\n        import js"}, "uses neither wraft.web nor js"),
         ({"from datetime": "import not_installed\nfrom datetime"}, "'not_installed'"),
         ({"count: int = 1": "count=1"}, "must annotate its parameter count"),
-        ({"store.state import": "wraft.web.template.state import Items as"}, "in that package"),
+        (
+            {"store.state import": "wraft.web._tools.template.state import Items as"},
+            "in that package",
+        ),
     ],
 )
 def test_a_change_that_could_lose_data_is_refused_with_advice(
@@ -415,7 +418,7 @@ def test_a_helper_that_the_copy_would_lose_with_the_view_is_refused(project: Pro
 
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
-    project.edit({"store.state import": "wraft.core.state_machine.keyvalue import KeyValue as"})
+    project.edit({"store.state import": "wraft.core.keyvalue import KeyValue as"})
     assert project.run().startswith("warning: store gets no releases")
     assert not project.releases.exists()
 
@@ -433,7 +436,7 @@ def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) ->
 def test_our_apps_have_their_latest_release(folder: Path) -> None:
     (releases,) = folder.glob("src/*/_releases")
     check_history(read_app(folder), folder / "site", print)
-    latest = runpy.run_path(str(releases / name_of(releases_in(releases)[-1]) / "__init__.py"))
+    latest = runpy.run_path(str(releases / release_name(releases_in(releases)[-1]) / "__init__.py"))
     code = extract(latest["STATE"].partition(":")[0], releases.parent)
     assert is_released(code, releases), "run `make app-releases`, and commit the result"
 

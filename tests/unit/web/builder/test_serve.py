@@ -22,7 +22,7 @@ from tools.harness.keeper_client import KeeperClient
 from tools.harness.site import serve_folder
 from wraft import introducer
 from wraft.cli import main
-from wraft.web.builder.serve import IMMUTABLE, REVALIDATE, Site, free_port
+from wraft.web._tools.builder.serve import IMMUTABLE, REVALIDATE, Site, free_port
 
 pytestmark = pytest.mark.real_clock
 

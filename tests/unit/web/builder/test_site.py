@@ -15,10 +15,10 @@ import pytest
 from tests.unit.web.builder.conftest import REPOSITORY, TABLE, MakeApp
 from tests.unit.web.builder.test_pages import Reader
 from wraft.web import __version__
-from wraft.web.builder import BuildError
-from wraft.web.builder.archives import split_files
-from wraft.web.builder.pages import front_page
-from wraft.web.builder.site import MANIFEST, Options, build
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.archives import split_files
+from wraft.web._tools.builder.pages import front_page
+from wraft.web._tools.builder.site import MANIFEST, Options, build
 
 
 def options(app: Path, out: Path, **changes: object) -> Options:
@@ -186,7 +186,7 @@ def test_an_interrupted_build_can_be_repeated(
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr("wraft.web.builder.site.front_page", broken)
+        patch.setattr("wraft.web._tools.builder.site.front_page", broken)
         with pytest.raises(KeyboardInterrupt):
             build(what, print)
     assert (tmp_path / "site" / "packages").is_dir()
@@ -209,7 +209,7 @@ def test_the_cache_is_locked_during_the_whole_build(
                 refused.append(error)
         return front_page(*arguments)
 
-    monkeypatch.setattr("wraft.web.builder.site.front_page", front_page_while_another_asks)
+    monkeypatch.setattr("wraft.web._tools.builder.site.front_page", front_page_while_another_asks)
     build(what, print)
     assert len(refused) == 1
 

@@ -10,10 +10,10 @@ import pytest
 
 from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, MakeApp
 from tests.unit.web.builder.index import Index, make_wheel, serve_index
-from wraft.web.builder import BuildError
-from wraft.web.builder.project import sources
-from wraft.web.builder.pyodide import Pyodide, open_pyodide
-from wraft.web.builder.wheels import LOCK, Wheelhouse
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.project import sources
+from wraft.web._tools.builder.pyodide import Pyodide, open_pyodide
+from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 
 pytestmark = pytest.mark.slow
 

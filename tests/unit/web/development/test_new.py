@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from wraft.cli import main
-from wraft.web.builder import BuildError
-from wraft.web.builder.project import read_app
-from wraft.web.cli import check_name, create_app
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.project import read_app
+from wraft.web._tools.cli import check_name, create_app
 
 pytestmark = pytest.mark.slow
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.web.page.urls import MemberLink, PageAddress, introducer_urls, other_links
+from wraft.web._shell.page.urls import MemberLink, PageAddress, introducer_urls, other_links
 
 KEY = "0123456789abcdef0123456789abcdef"
 DEMO = ("wraft0.localhost:8000", "wraft1.localhost:8000", "wraft2.localhost:8000")

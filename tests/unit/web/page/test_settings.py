@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 
-from wraft.web.page.settings import Settings, site_json
+from wraft.web._shell.page.settings import Settings, site_json
 
 PAGE = {"name": "counter", "entry": "counter:Page", "title": "counter"}
 

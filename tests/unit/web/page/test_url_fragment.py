@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.cluster_key import ViewKey
-from wraft.web.page.urls import Fragment, format_fragment, parse_fragment, repair_link
+from wraft.transport.common import ViewKey
+from wraft.web._shell.page.urls import Fragment, format_fragment, parse_fragment, repair_link
 
 KEY = "0123456789abcdef0123456789abcdef"
 keys = st.binary(min_size=16, max_size=16).map(bytes.hex)

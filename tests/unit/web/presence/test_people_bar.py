@@ -10,10 +10,10 @@ import pytest
 from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
 from wraft.storage.localstorage.fake import FakeArea
+from wraft.web._shell.identity import Identity, Profile, initials
+from wraft.web._shell.presence import People, PeopleBar
+from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web.app import Person
-from wraft.web.identity import Identity, Profile, initials
-from wraft.web.presence import People, PeopleBar
-from wraft.web.storage.cluster_store import ClusterStore
 
 
 @pytest.fixture

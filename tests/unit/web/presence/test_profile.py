@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.identity import (
+from wraft.web._shell.identity import (
     COLOURS,
     Profile,
     clean_name,

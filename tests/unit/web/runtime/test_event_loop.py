@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from wraft.web.runtime.event_loop import BATCH, MAX_DELAY_MS, SLICE, FastLoop
+from wraft.web._shell.runtime.event_loop import BATCH, MAX_DELAY_MS, SLICE, FastLoop
 
 
 class PageLoop(FastLoop):

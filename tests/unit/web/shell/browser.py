@@ -16,14 +16,13 @@ from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.transport.common import PeerStats
-from wraft.transport.common.cluster_key import Durability, Kind, new_key
+from wraft.transport.common import Durability, Kind, PeerStats, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
-from wraft.web.identity import make_owner
-from wraft.web.page.settings import Settings
-from wraft.web.shell.member_runner import MemberRunner
-from wraft.web.shell.session import Session
-from wraft.web.storage.cluster_store import ClusterStore
+from wraft.web._shell.identity import make_owner
+from wraft.web._shell.member_runner import MemberRunner
+from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.session import Session
+from wraft.web._shell.storage.cluster_store import ClusterStore
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
 

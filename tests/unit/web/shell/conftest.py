@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Devices
-from wraft.web.shell import new_link
+from wraft.web._shell import new_link
 
 
 @pytest.fixture(autouse=True)

@@ -4,9 +4,9 @@ import shlex
 
 from msgspec.structs import replace
 
-from wraft.node.cli import run
-from wraft.web.page.settings import Settings
-from wraft.web.shell.dialogs.invite import keep_command
+from wraft.node._cli import run
+from wraft.web._shell.dialogs.invite import keep_command
+from wraft.web._shell.page.settings import Settings
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from tests.unit.statuses import make_status
 from wraft.core import Status, errors
-from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.shell.borrowed_state import BorrowedState
+from wraft.core.status import OtherCluster
+from wraft.web._shell.borrowed_state import BorrowedState
 
 NEWCOMER = make_status(node_id="new", voters=(), leader=None, connected=("a", "b", "c"))
 
@@ -68,6 +68,8 @@ async def test_a_silent_peer_is_asked_again_but_not_one_with_an_unreadable_state
 
 async def test_a_device_of_another_cluster_is_not_asked() -> None:
     page = Page(a=5, b=9)
-    split = replace(NEWCOMER, other_clusters={"c": OtherCluster("c2", 1, 5)})
+    split = replace(
+        NEWCOMER, peers=replace(NEWCOMER.peers, other_clusters={"c": OtherCluster("c2", 1, 5)})
+    )
     await page.poll(split)
     assert await page.poll(split) == ["a", "b"]

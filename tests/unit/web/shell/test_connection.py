@@ -7,7 +7,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.transport.webrtc import IntroducerRejected, PeerJoined, PeerLeft, TransportEvent
-from wraft.web.shell.network import (
+from wraft.web._shell.network import (
     INCOMPATIBLE,
     UNREACHABLE,
     ConnectionFailures,

@@ -11,10 +11,10 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
 from wraft.core import Context, Stopped
-from wraft.core.journal.forced_recovery import restore_backup
-from wraft.transport.common.cluster_key import new_key
-from wraft.web.page.urls import parse_fragment
-from wraft.web.shell.copies import open_copy
+from wraft.core.recovery import restore_backup
+from wraft.transport.common import new_key
+from wraft.web._shell.copies import open_copy
+from wraft.web._shell.page.urls import parse_fragment
 
 SET, FATAL, DELAY = Add(0), Add(666), 3600
 

@@ -10,9 +10,9 @@ import pytest
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.waiting import eventually
 from wraft.storage.localstorage import QUOTA, keys_under, usage
-from wraft.web.page.urls import parse_fragment
-from wraft.web.shell import copies
-from wraft.web.storage.cluster_store import DAILY_VERSIONS, delete_cluster
+from wraft.web._shell import copies
+from wraft.web._shell.page.urls import parse_fragment
+from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, delete_cluster
 
 DAY = 24 * 3600
 Skip = Callable[[float], None]

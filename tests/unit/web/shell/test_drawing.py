@@ -9,8 +9,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from wraft.web.document import MIN_INTERVAL, DrawScheduler
-from wraft.web.shell.window_member import SLOW_AFTER, PendingChanges
+from wraft.web._shell.document import MIN_INTERVAL, DrawScheduler
+from wraft.web._shell.window_member import SLOW_AFTER, PendingChanges
 
 
 class Window:

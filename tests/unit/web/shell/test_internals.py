@@ -6,8 +6,7 @@ from typing import Any
 import anyio
 import pytest
 
-from wraft.transport.common import PeerState, PeerStats
-from wraft.transport.common.cluster_key import Durability
+from wraft.transport.common import Durability, PeerState, PeerStats
 from wraft.transport.webrtc import NetworkPath
 from wraft.web.internals import Internals, Link
 

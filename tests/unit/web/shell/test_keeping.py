@@ -11,10 +11,11 @@ from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.test_new_link import has_total, make_link
 from wraft.core import Status
-from wraft.transport.common.cluster_key import Kind, kind_of, parse_invitation
+from wraft.transport.common import Kind
+from wraft.transport.common.unstable.cluster_key import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.shell import new_link
-from wraft.web.storage.cluster_store import delete_cluster, stored_clusters
+from wraft.web._shell import new_link
+from wraft.web._shell.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
 
@@ -40,7 +41,7 @@ async def starts_storing(browser: Browser) -> bool:
     assert keeping is not None
 
     def could(status: Status) -> bool:
-        is_current = status.role == "leader" and status.applied_index == status.last_log_index
+        is_current = status.role == "leader" and status.applied_index == status.log.last_index
         return is_current and keeping._transport.keepers[0].connected
 
     await browser.until(lambda: could(node.status()))

@@ -11,14 +11,13 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
-from wraft.core import Refused
-from wraft.core.types import name_of
+from wraft.core import Refused, name_of
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
-from wraft.web.builder.pages import static_part
-from wraft.web.page.messages import Message
-from wraft.web.shell.member_runner import identify_member, voter_priority
-from wraft.web.storage.cluster_store import last_bookmark
+from wraft.web._shell.member_runner import identify_member, voter_priority
+from wraft.web._shell.page.messages import Message
+from wraft.web._shell.storage.cluster_store import last_bookmark
+from wraft.web._tools.builder.pages import static_part
 
 
 @pytest.fixture

@@ -11,13 +11,15 @@ import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
-from wraft.core import Admin, Stopped, StorageInUse
-from wraft.core.types import CLOSED
-from wraft.transport.common.cluster_key import Durability, Kind, durability_of, new_key
+from wraft.core import Admin, Stopped
+from wraft.core._types import CLOSED
+from wraft.core.errors import StorageInUse
+from wraft.transport.common import Durability, Kind, new_key
+from wraft.transport.common.unstable.cluster_key import durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.shell import lost_majority, new_link
-from wraft.web.shell.new_link import NewLink
-from wraft.web.storage.cluster_store import last_bookmark
+from wraft.web._shell import lost_majority, new_link
+from wraft.web._shell.new_link import NewLink
+from wraft.web._shell.storage.cluster_store import last_bookmark
 
 
 async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Browser]:
@@ -25,7 +27,10 @@ async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Br
 
     def is_settled(one: Browser) -> bool:
         status, others = one.app.member.status, one.app.member.people
-        return status.settled and (len(status.voters), len(others)) == (target_size, count - 1)
+        return status.configuration.settled and (len(status.voters), len(others)) == (
+            target_size,
+            count - 1,
+        )
 
     add = partial(devices.add, target_size=target_size, as_owner=True)
     made = [await add(bootstrap=not n) for n in range(count)]

@@ -10,11 +10,11 @@ import anyio
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
-from wraft.core import StorageFull
-from wraft.core.consensus import snapshots
+from wraft.core._consensus import snapshots
+from wraft.core.errors import StorageFull
 from wraft.core.memory import MemoryNetwork
-from wraft.web.shell import copies
-from wraft.web.storage.cluster_store import has_data, last_bookmark
+from wraft.web._shell import copies
+from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
 
 
 async def with_total(devices: Devices, total: int) -> Browser:
@@ -192,12 +192,12 @@ async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
     devices.network.disconnect(*pair)
     monkeypatch.setattr(node._machine, "snapshot", lambda: b"junk")
     with anyio.fail_after(30):
-        while node.status().first_log_index <= victim.app.member.status.last_log_index + 1:
+        while node.status().log.first_index <= victim.app.member.status.log.last_index + 1:
             await node.propose(Add(1))
             node.admin.take_snapshot()
     on_disk = dict(victim.area.items)
     devices.network.connect(*pair)
-    await victim.until(lambda: victim.app.member.status.state_error is not None)
+    await victim.until(lambda: victim.app.member.status.state.error is not None)
     await victim.page.finish()
     victim.area.items = on_disk  # as after killing the browser
     await devices.reload(victim)

@@ -10,14 +10,15 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Browser
-from wraft.core import StorageInUse
-from wraft.core.state_machine.timeline import Contents, Timeline
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core.errors import StorageInUse
 from wraft.storage.indexeddb.fake import fake_browser
-from wraft.transport.common.cluster_key import Durability, Kind, durability_of, kind_of, new_key
-from wraft.web.shell import overview
-from wraft.web.shell.overview import Overview
-from wraft.web.storage.cluster_store import ClusterStore
-from wraft.web.storage.data_file import encode_file
+from wraft.transport.common import Durability, Kind, new_key
+from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
+from wraft.web._shell import overview
+from wraft.web._shell.overview import Overview
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.storage.data_file import encode_file
 
 KEY = "0123456789abcdef" * 2
 

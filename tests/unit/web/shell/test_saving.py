@@ -6,11 +6,10 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core.driver.corruption import Comparison, Mismatch
 from wraft.core.errors import Superseded
-from wraft.core.observability.status import PeerStatus
-from wraft.web.shell.saving import describe_saving
-from wraft.web.shell.screen import stopped_notice
+from wraft.core.status import Comparison, Mismatch, PeerStatus
+from wraft.web._shell.saving import describe_saving
+from wraft.web._shell.screen import stopped_notice
 
 ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
 COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}

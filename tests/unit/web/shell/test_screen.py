@@ -7,9 +7,9 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Role
 from wraft.storage.localstorage import QUOTA
-from wraft.web.shell.screen import RECOVERED_ALONE, Facts, decide, recovery_notes, storage_warning
-from wraft.web.storage.cluster_store import has_data
-from wraft.web.storage.storage_manager import StorageEstimate
+from wraft.web._shell.screen import RECOVERED_ALONE, Facts, decide, recovery_notes, storage_warning
+from wraft.web._shell.storage.cluster_store import has_data
+from wraft.web._shell.storage.storage_manager import StorageEstimate
 
 MB, GB = 1024**2, 1024**3
 NEW = {"node_id": "d", "voters": (), "connected": (), "applied_index": 0}

@@ -10,9 +10,9 @@ from tests.unit.web.fake_page import FakePage
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin
 from wraft.core.errors import MissingRelease, UnsupportedVersion
-from wraft.web.document import Document
-from wraft.web.page.errors import outdated_notice
-from wraft.web.storage.cluster_store import PendingChangeStore
+from wraft.web._shell.document import Document
+from wraft.web._shell.page.errors import outdated_notice
+from wraft.web._shell.storage.cluster_store import PendingChangeStore
 
 
 @pytest.mark.parametrize("in_snapshot", [False, True])
@@ -25,7 +25,7 @@ async def test_a_pending_change_that_the_stored_data_includes_is_not_shown_twice
         await other.app.member.propose(Add(5))
     if in_snapshot:
         other.session.node.admin.take_snapshot()
-        await other.until(lambda: other.app.member.status.snapshot_index > 1)
+        await other.until(lambda: other.app.member.status.log.snapshot_index > 1)
     await devices.close(leader)
     await devices.reload(other)
     room = other.app.member

@@ -7,14 +7,14 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter
 from wraft.core import Refused, Viewer
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.log import Snapshot
-from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import CONFIGURATION, Entry, Release
-from wraft.transport.common.cluster_key import ViewKey
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.log import Snapshot
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import CONFIGURATION, Entry, Release
+from wraft.transport.common import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
-from wraft.web.shell import viewing
+from wraft.web._shell import viewing
 
 
 class Keepers:

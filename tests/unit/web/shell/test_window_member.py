@@ -11,22 +11,20 @@ import msgspec
 import pytest
 
 from tests.unit.web.fake_page import FakePage
-from wraft.core import Context, command
-from wraft.core.config import Config
+from wraft.core import Config, Context, Node, command
+from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import CommandFailed, RaftError, Stopped, TooLarge
+from wraft.core.events import Event, RoleChanged
+from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
-from wraft.core.observability.events import Event, RoleChanged
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.core.state_machine.timeline import Contents, Timeline
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.testing.conformance.waiting import until
+from wraft.testing.conformance._waiting import until
 from wraft.web import App
 from wraft.web import html as h
-from wraft.web.identity import Identity
-from wraft.web.shell.window_member import WindowMember
-from wraft.web.storage.cluster_store import ClusterStore
+from wraft.web._shell.identity import Identity
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
 INTERNALS: Any = object()

@@ -10,8 +10,8 @@ import pytest
 from msgspec import Struct
 
 from booking.state import Plan, Slot
-from wraft.core.state_machine.timeline import Contents, Timeline
-from wraft.web.storage.data_file import BadFile, decode_file, encode_file
+from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.web._shell.storage.data_file import BadFile, decode_file, encode_file
 
 
 class Todo(Struct):

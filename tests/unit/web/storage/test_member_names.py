@@ -6,7 +6,12 @@ import pytest
 
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.storage.cluster_store import MAX_NAMES, ClusterStore, MemberNames, delete_cluster
+from wraft.web._shell.storage.cluster_store import (
+    MAX_NAMES,
+    ClusterStore,
+    MemberNames,
+    delete_cluster,
+)
 
 
 @pytest.fixture

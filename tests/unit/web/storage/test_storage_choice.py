@@ -5,14 +5,15 @@ from __future__ import annotations
 import pytest
 
 from tests.waiting import eventually
-from wraft.core import Journal, JournalDamaged
+from wraft.core import Journal
+from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage import LocalStorage, journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.testing.conformance.waiting import turns
-from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
+from wraft.testing.conformance._waiting import turns
+from wraft.transport.common import Durability, new_key
+from wraft.web._shell.storage.cluster_store import ClusterStore, MemberStorage
 
 APP = "todo"
 MEMBER = "00000000000000aa"

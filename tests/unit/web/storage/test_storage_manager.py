@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from wraft.web.storage.storage_manager import StorageEstimate, StorageManager
+from wraft.web._shell.storage.storage_manager import StorageEstimate, StorageManager
 
 PERMISSION = "the permission"
 

@@ -6,9 +6,9 @@ import pytest
 
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.testing.conformance.waiting import turns
-from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
-from wraft.web.storage.cluster_store import (
+from wraft.testing.conformance._waiting import turns
+from wraft.transport.common import Durability, cluster_name, new_key
+from wraft.web._shell.storage.cluster_store import (
     Bookmark,
     ClusterStore,
     StoredCluster,

@@ -2,7 +2,7 @@
 
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.web.storage.cluster_store import ClusterStore, PendingChangeStore, delete_cluster
+from wraft.web._shell.storage.cluster_store import ClusterStore, PendingChangeStore, delete_cluster
 
 KEY = "0123456789abcdef" * 2
 

@@ -23,18 +23,8 @@ from bench.measurement.histogram import Histogram
 from bench.measurement.history import History, Operation, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
 from bench.state import KEYS, BenchState, value_length
-from wraft.core import (
-    Call,
-    CommandFailed,
-    NoLeader,
-    Overloaded,
-    RaftError,
-    StateFailed,
-    Stopped,
-    StorageFailed,
-    TooLarge,
-)
-from wraft.core.errors import InvariantBroken
+from wraft.core import Call, CommandFailed, NoLeader, Overloaded, RaftError, Stopped, TooLarge
+from wraft.core.errors import InvariantBroken, StateFailed, StorageFailed
 
 SLICE: Final = 0.016
 """Seconds of starting operations before the event loop gets a turn: one frame of the page."""

@@ -18,7 +18,7 @@ from bench.measurement.result import Environment, MemberState, Result, latency, 
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
 from bench.plan import Plan
 from wraft.core import Role
-from wraft.core.observability.events import Event, Halted, LeaderChanged, RoleChanged
+from wraft.core.events import Event, Halted, LeaderChanged, RoleChanged
 
 if TYPE_CHECKING:
     from wraft.core import Config, Status
@@ -221,9 +221,9 @@ def _member_state(subject: Subject) -> MemberState:
         leader=status.leader,
         voters=status.voters,
         connected=status.connected,
-        last_log_index=status.last_log_index,
+        last_log_index=status.log.last_index,
         commit_index=status.commit_index,
-        snapshot_index=status.snapshot_index,
+        snapshot_index=status.log.snapshot_index,
         writes=subject.state.writes,
         error=status.error,
     )

@@ -33,12 +33,12 @@ _KEY: Final = h.ul(
 def log_panel(members: Members, *more: h.Child) -> h.Element:
     """The newest entries, the position of each other member in them, and the whole log."""
     status = members.status
-    last = max(status.last_log_index, status.commit_index, 1)
-    matches = [peer.match_index for peer in status.progress.values()]
+    last = max(status.log.last_index, status.commit_index, 1)
+    matches = [peer.match_index for peer in status.peers.progress.values()]
     # A new leader knows 0 of its followers; entries before the first one cannot be shown.
-    lowest = max(status.first_log_index, min([status.commit_index, *filter(None, matches)]))
+    lowest = max(status.log.first_index, min([status.commit_index, *filter(None, matches)]))
     newest = range(max(last - _span(last - lowest) + 1, 1), last + 1)
-    whole = range(min(max(status.snapshot_index, 1), status.first_log_index), last + 1)
+    whole = range(min(max(status.log.snapshot_index, 1), status.log.first_index), last + 1)
     positions = (_position(members, one, newest) for one in members.ids if one != status.node_id)
     return panel(
         "log",
@@ -57,10 +57,10 @@ def log_panel(members: Members, *more: h.Child) -> h.Element:
 def _position(members: Members, member: str, entries: range) -> h.Child:
     """How far another member's log matches this one, as far as this member knows."""
     status = members.status
-    if member in status.progress:
-        index, source = status.progress[member].match_index, "from the leader"
+    if member in status.peers.progress:
+        index, source = status.peers.progress[member].match_index, "from the leader"
         text = count(index) if index else "not known yet"
-        if index and (behind := status.last_log_index - index):
+        if index and (behind := status.log.last_index - index):
             text += f", {count(behind)} behind"
     elif member in members.reports:
         # The log has grown since the report, so how far the member is behind is unknown.
@@ -76,14 +76,14 @@ def _position(members: Members, member: str, entries: range) -> h.Child:
 
 def _strip(status: Status, entries: range, name: str) -> h.Element:
     terms = []
-    for (start, term), (stop, _) in pairwise([*status.log_terms, (entries.stop, 0)]):
+    for (start, term), (stop, _) in pairwise([*status.log.terms, (entries.stop, 0)]):
         left = _end(start - 1, entries)
         if width := _end(stop - 1, entries) - left:
             style, look = f"left: {left:.2%}; width: {width:.2%}", f"term t{term % COLOURS}"
             terms.append(
                 h.span(width > 0.08 and term, class_=look, style=style, title=f"term {term}")
             )
-    indexes = status.snapshot_index, status.applied_index, status.commit_index
+    indexes = status.log.snapshot_index, status.applied_index, status.commit_index
     borders = (
         h.i(class_=f"border {kind}", style=f"left: {_end(index, entries):.2%}")
         for kind, index in zip(_BORDERS, indexes, strict=True)
@@ -108,14 +108,14 @@ def _span(needed: int) -> int:
 
 
 def _describe(status: Status) -> str:
-    terms = [term for _, term in status.log_terms]
+    terms = [term for _, term in status.log.terms]
     parts = [
-        f"The last entry of the log is {count(status.last_log_index)}",
+        f"The last entry of the log is {count(status.log.last_index)}",
         f"committed up to {count(status.commit_index)}",
         f"applied up to {count(status.applied_index)}",
     ]
-    if status.snapshot_index:
-        parts.append(f"snapshot up to {count(status.snapshot_index)}")
+    if status.log.snapshot_index:
+        parts.append(f"snapshot up to {count(status.log.snapshot_index)}")
     if terms:
         parts.append(f"terms {terms[0]} to {terms[-1]}" if len(terms) > 1 else f"term {terms[0]}")
     return f"{'; '.join(parts)}."

@@ -29,7 +29,7 @@ class Members(NamedTuple):
     def ids(self) -> list[str]:
         """The members, in the same order in all windows."""
         status, reports = self.status, self.reports
-        known = {status.node_id, *status.voters, *status.outgoing, *status.learners}
+        known = {status.node_id, *status.voters, *status.configuration.outgoing, *status.learners}
         known.update(status.connected)
         return sorted(known, key=lambda one: (reports[one].host if one in reports else "~", one))
 
@@ -54,10 +54,12 @@ class Members(NamedTuple):
 
 def missing_members(status: Status) -> int:
     """How many more windows must join before the cluster has all its voters."""
-    if len(status.voters) >= status.target_size:
+    if len(status.voters) >= status.configuration.target_size:
         return 0
     here = {*status.voters, *status.learners} & {status.node_id, *status.connected}
-    return max(1, status.target_size - len(here))  # the last ones are learners for a moment
+    return max(
+        1, status.configuration.target_size - len(here)
+    )  # the last ones are learners for a moment
 
 
 def members_panel(members: Members, durability: str) -> h.Element:

@@ -9,10 +9,11 @@ from visualization.controls import Controls
 from visualization.simulation.network import Flight
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
-from wraft.core.consensus.election import campaigns
-from wraft.core.consensus.raft import Raft
-from wraft.core.types import COMMAND, CONFIGURATION, Entry, NodeId, Role
-from wraft.core.wire.messages import AppendEntries
+from wraft.core import NodeId, Role
+from wraft.core._consensus.election import campaigns
+from wraft.core._consensus.raft import Raft
+from wraft.core._types import COMMAND, CONFIGURATION, Entry
+from wraft.core._wire.messages import AppendEntries
 from wraft.web import html as h
 
 SIZE: Final = 400

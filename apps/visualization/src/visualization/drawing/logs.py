@@ -5,7 +5,7 @@ from typing import Final
 from visualization.drawing.circle import colour, letter
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import content, name
-from wraft.core.types import Entry
+from wraft.core._types import Entry
 from wraft.web import html as h
 
 SHOWN: Final = 11

@@ -12,7 +12,7 @@ from visualization.simulation.actions import Action, Kind
 from visualization.source import highlight, read_source
 from visualization.story.words import KINDS, describe, name
 from wraft.core import Role
-from wraft.testing.scripts import notation
+from wraft.testing.scripts import _notation as notation
 from wraft.web import html as h
 
 _FREE = (

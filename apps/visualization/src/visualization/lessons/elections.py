@@ -18,7 +18,7 @@ from visualization.lessons.lesson import Lesson, Moment
 from visualization.simulation.actions import Action
 from wraft.core import Role
 
-_ELECTION: Final = "wraft.core.consensus.election"
+_ELECTION: Final = "wraft.core._consensus.election"
 
 ELECTION: Final = Lesson(
     "election",
@@ -28,7 +28,7 @@ ELECTION: Final = Lesson(
             start,
             "Five members have just started, and none of them leads. The ring around each one is "
             "its election timeout. Timeouts are random, so they rarely expire together.",
-            source="wraft.core.consensus.state:RaftState.reset_election_timer",
+            source="wraft.core._consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.PRE_CANDIDATE),
@@ -54,7 +54,7 @@ ELECTION: Final = Lesson(
             settled,
             "The leader's heartbeats restart the timers of the others. As long as they arrive, "
             "there is no election. Now try stopping the leader, and see who takes over.",
-            source="wraft.core.consensus.follower:follow_leader",
+            source="wraft.core._consensus.follower:follow_leader",
         ),
     ),
     seed=4,
@@ -81,7 +81,7 @@ SPLIT_VOTE: Final = Lesson(
             tie,
             "Two votes against two: nobody has three, and no vote can be taken back. This term has "
             "no leader. But each has picked a new random timeout, and one of them expires first.",
-            source="wraft.core.consensus.state:RaftState.reset_election_timer",
+            source="wraft.core._consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.LEADER),
@@ -107,13 +107,13 @@ STALE_LEADER: Final = Lesson(
             has("2", "y"),
             "S1 still believes it is the leader, and S2 follows it. But only two of five members "
             "have y, so it is not committed, and the client gets no confirmation.",
-            source="wraft.core.consensus.replication:advance_commit",
+            source="wraft.core._consensus.replication:advance_commit",
         ),
         Moment(
             lambda world: not leads("1", 2)(world),
             "S1 has not heard from a majority for a whole election timeout, so it steps down. It "
             "can no longer serve stale data.",
-            source="wraft.core.consensus.leader:_hears_quorum",
+            source="wraft.core._consensus.leader:_hears_quorum",
         ),
         Moment(
             any_is(Role.LEADER),
@@ -130,7 +130,7 @@ STALE_LEADER: Final = Lesson(
             both(lacks("12345", "y"), settled),
             "S1 and S2 have learned of the newer term. They have removed y, which was never "
             "committed, and adopted the majority's entries. All five logs are identical.",
-            source="wraft.core.consensus.follower:merge",
+            source="wraft.core._consensus.follower:merge",
         ),
     ),
     seed=92,

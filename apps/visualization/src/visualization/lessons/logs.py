@@ -20,7 +20,7 @@ from visualization.lessons.lesson import Lesson, Moment
 from visualization.simulation.actions import Action
 from visualization.simulation.world import CONFIG, Scenario
 
-_REPLICATION: Final = "wraft.core.consensus.replication"
+_REPLICATION: Final = "wraft.core._consensus.replication"
 
 WRITE: Final = Lesson(
     "write",
@@ -37,7 +37,7 @@ WRITE: Final = Lesson(
             has("2", "x"),
             "The leader has added x to its log and replicated it. The outlined entries are not "
             "committed yet: so far a single failure could lose them.",
-            source="wraft.core.consensus.follower:on_append_entries",
+            source="wraft.core._consensus.follower:on_append_entries",
         ),
         Moment(
             applied("1", "x"),
@@ -89,7 +89,7 @@ OLD_TERM: Final = Lesson(
             leads("1", 4),
             "S1 is back, leads term 4, and sends x to the members that lack it. It also has an "
             "empty entry of term 4, which comes after x.",
-            source="wraft.core.consensus.leader:start_term",
+            source="wraft.core._consensus.leader:start_term",
         ),
         Moment(
             replicated("x", 3),
@@ -110,14 +110,14 @@ OLD_TERM: Final = Lesson(
             leads("5", 5),
             "S5 is back. Its last entry is from term 3, which is newer than x from term 2. So S3 "
             "and S4 vote for it, although they have x and it does not.",
-            source="wraft.core.consensus.log:Log.is_up_to_date",
+            source="wraft.core._consensus.log:Log.is_up_to_date",
         ),
         Moment(
             both(lacks("345", "x"), settled),
             "S5 has overwritten x with its own entries, although a majority had x! But no promise "
             "is broken, because nobody had said that x was committed. Let S1 and S2 return.",
             do=(Action("start", "1"), Action("start", "2")),
-            source="wraft.core.consensus.follower:merge",
+            source="wraft.core._consensus.follower:merge",
         ),
         Moment(
             both(lacks("12345", "x"), settled),
@@ -149,20 +149,20 @@ MEMBERSHIP: Final = Lesson(
             has("4", "x"),
             "First they receive the log without voting. If they became voters immediately, commits "
             "could have to wait for members whose logs are still empty.",
-            source="wraft.core.consensus.membership.changes:_advance_change",
+            source="wraft.core._consensus.membership.changes:_advance_change",
         ),
         Moment(
             lambda world: any(raft.configuration.is_joint for raft in world.running().values()),
             "They have caught up. Members learn of the change at different times, so for a while "
             "every decision needs two majorities: one of the old three, one of the new five. "
             "Otherwise two leaders could be elected in one term.",
-            source="wraft.core.consensus.quorum:quorum_value",
+            source="wraft.core._consensus.quorum:quorum_value",
         ),
         Moment(
             both(voters("12345"), settled),
             "Both majorities have agreed, so the change is complete. Now the cluster survives the "
             "failure of any two members.",
-            source="wraft.core.consensus.configuration:Configuration.leave_joint",
+            source="wraft.core._consensus.configuration:Configuration.leave_joint",
         ),
     ),
     scenario=Scenario(voters=("1", "2", "3")),

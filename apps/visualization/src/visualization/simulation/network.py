@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from wraft.core import NodeId
-from wraft.core.wire.messages import Message
+from wraft.core._wire.messages import Message
 
 LATENCY: Final = 0.014
 """Seconds to the next member on the circle. To the one after that it takes longer."""

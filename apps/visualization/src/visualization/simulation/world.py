@@ -12,15 +12,15 @@ from msgspec import Struct
 
 from visualization.simulation.actions import Action
 from visualization.simulation.network import Flight, Network
-from wraft.core import Config
-from wraft.core.consensus.configuration import Configuration, encode_configuration
-from wraft.core.consensus.effects import Input, OperationRequested, Proposed, Received
-from wraft.core.consensus.raft import Raft
-from wraft.core.types import CONFIGURATION, Entry, NodeId, Role
-from wraft.core.wire.codec import decode_message, encode_message
-from wraft.core.wire.messages import ForwardedChange, MembersChange, Message
-from wraft.core.wire.records import Step, encode_record
-from wraft.testing.scripts.member import ScriptedMember
+from wraft.core import Config, NodeId, Role
+from wraft.core._consensus.configuration import Configuration, encode_configuration
+from wraft.core._consensus.effects import Input, OperationRequested, Proposed, Received
+from wraft.core._consensus.raft import Raft
+from wraft.core._types import CONFIGURATION, Entry
+from wraft.core._wire.codec import decode_message, encode_message
+from wraft.core._wire.messages import ForwardedChange, MembersChange, Message
+from wraft.core._wire.records import Step, encode_record
+from wraft.testing.scripts._member import ScriptedMember
 
 MEMBERS: Final = ("1", "2", "3", "4", "5")
 

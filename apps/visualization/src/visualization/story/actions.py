@@ -31,7 +31,7 @@ def describe(event: Event, action: Action) -> Happening:
 def _on_timeout(event: Event, _: Action) -> Happening:
     text = f"The election timeout of {name(event.member)} expires now. "
     text += "It asks the others whether they would vote for it."
-    return Happening(text, "wraft.core.consensus.election:on_election_timeout")
+    return Happening(text, "wraft.core._consensus.election:on_election_timeout")
 
 
 def _on_split(_: Event, action: Action) -> Happening:
@@ -48,9 +48,9 @@ def _on_write(event: Event, _: Action) -> Happening:
         last = after.log[-1]
         text = f"The leader {me} adds {last.data.decode()} as entry {last.index} of its log, and "
         return Happening(
-            f"{text}sends it to the others.", "wraft.core.consensus.leader:on_proposals"
+            f"{text}sends it to the others.", "wraft.core._consensus.leader:on_proposals"
         )
-    source = "wraft.core.consensus.follower:forward_proposals"
+    source = "wraft.core._consensus.follower:forward_proposals"
     if after.leader is None:
         return Happening(f"{me} knows of no leader, so it cannot accept a new value.", source)
     return Happening(f"{me} passes the new value on to its leader {name(after.leader)}.", source)
@@ -58,7 +58,7 @@ def _on_write(event: Event, _: Action) -> Happening:
 
 def _on_members(event: Event, action: Action) -> Happening:
     text = f"{name(event.member)} is asked to make {names(action.target)} the voters."
-    return Happening(text, "wraft.core.consensus.membership.changes:on_change")
+    return Happening(text, "wraft.core._consensus.membership.changes:on_change")
 
 
 _SPECIAL: Final[Mapping[str, Callable[[Event, Action], Happening]]] = {

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, name
 from wraft.core import NodeId, Role
-from wraft.core.wire.messages import RequestVote, VoteReply
+from wraft.core._wire.messages import RequestVote, VoteReply
 
-_ELECTION = "wraft.core.consensus.election"
+_ELECTION = "wraft.core._consensus.election"
 
 
 def on_timer(event: MemberStep) -> Iterator[Happening]:
@@ -37,7 +37,7 @@ def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Itera
     if not replies:
         leader = "It is the leader" if before.role is Role.LEADER else "It still has a leader"
         text = f"{me} ignores {candidate}. {leader}, so there is no need for an election."
-        yield Happening(text, "wraft.core.consensus.raft:_accept_term")
+        yield Happening(text, "wraft.core._consensus.raft:_accept_term")
     elif replies[0].granted and message.pre:
         text = f"{me} would vote for {candidate}: it has no leader either, and {candidate}'s "
         yield Happening(f"{text}log is up to date.", source, major=False)
@@ -67,7 +67,7 @@ def on_reply(event: MemberStep, sender: NodeId, message: VoteReply) -> Iterator[
     if after.role is Role.LEADER and before.role is not Role.LEADER:
         text = f"{me} has the votes of a majority: it leads term {after.term}. It begins with an "
         text += "empty entry, and once that is committed, so is everything before it."
-        yield Happening(text, "wraft.core.consensus.leader:start_term")
+        yield Happening(text, "wraft.core._consensus.leader:start_term")
     elif after.role is Role.CANDIDATE and before.role is Role.PRE_CANDIDATE:
         text = f"A majority would vote for {me}. So it starts term {after.term}, votes for itself "
         yield Happening(f"{text}and asks for the real votes.", f"{_ELECTION}:_finish_election")

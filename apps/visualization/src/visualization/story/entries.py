@@ -4,13 +4,14 @@ from collections.abc import Iterator
 
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, entry, name, names
-from wraft.core.consensus.quorum import quorum_value
-from wraft.core.consensus.raft import Raft
-from wraft.core.types import Entry, NodeId, Role
-from wraft.core.wire.messages import AppendEntries, AppendReply
+from wraft.core import NodeId, Role
+from wraft.core._consensus.quorum import quorum_value
+from wraft.core._consensus.raft import Raft
+from wraft.core._types import Entry
+from wraft.core._wire.messages import AppendEntries, AppendReply
 
-_FOLLOWER = "wraft.core.consensus.follower"
-_REPLICATION = "wraft.core.consensus.replication"
+_FOLLOWER = "wraft.core._consensus.follower"
+_REPLICATION = "wraft.core._consensus.replication"
 
 
 def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iterator[Happening]:

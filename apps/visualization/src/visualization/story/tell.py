@@ -8,8 +8,8 @@ from visualization.simulation.world import Event, MemberStep, World
 from visualization.story import actions, elections, entries
 from visualization.story.words import Happening, configuration, describe, name, names
 from wraft.core import NodeId, Role
-from wraft.core.consensus.raft import Raft
-from wraft.core.wire.messages import (
+from wraft.core._consensus.raft import Raft
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     Forward,
@@ -54,11 +54,11 @@ def _on_timer(event: MemberStep) -> Iterator[Happening]:
     elif before.role is Role.LEADER and after.role is not Role.LEADER:
         text = f"{me} has not heard from a majority for an election timeout, so it steps down: "
         yield Happening(
-            f"{text}it cannot commit anything.", "wraft.core.consensus.leader:_hears_quorum"
+            f"{text}it cannot commit anything.", "wraft.core._consensus.leader:_hears_quorum"
         )
     elif after.role is Role.LEADER and event.sent:
         text = f"{me} tells the others that it still leads, and what is committed."
-        yield Happening(text, "wraft.core.consensus.leader:on_step_end", major=False)
+        yield Happening(text, "wraft.core._consensus.leader:on_step_end", major=False)
 
 
 def _on_message(
@@ -67,7 +67,7 @@ def _on_message(
     me, before, after = name(event.member), event.before, event.after
     if after.term > before.term and before.role is Role.LEADER:
         text = f"{me} hears of term {after.term}. Its own term {before.term} is over, so it is no "
-        yield Happening(f"{text}longer the leader.", "wraft.core.consensus.raft:_accept_term")
+        yield Happening(f"{text}longer the leader.", "wraft.core._consensus.raft:_accept_term")
     if isinstance(message, RequestVote):
         yield from elections.on_request(event, sender, message)
     elif isinstance(message, VoteReply):
@@ -78,13 +78,13 @@ def _on_message(
         yield from entries.on_reply(event, sender, message, raft)
     elif isinstance(message, Forward):
         text = f"{me} gets a new value from {name(sender)}, and adds it to its log."
-        yield Happening(text, "wraft.core.consensus.leader:on_forward")
+        yield Happening(text, "wraft.core._consensus.leader:on_forward")
     elif isinstance(message, TimeoutNow):
         text = f"{name(sender)} wants {me} to lead, so {me} starts an election immediately."
-        yield Happening(text, "wraft.core.consensus.election:on_timeout_now")
+        yield Happening(text, "wraft.core._consensus.election:on_timeout_now")
     else:
         text = f"{me} gets a message from {name(sender)}: {describe(message)}."
-        yield Happening(text, "wraft.core.consensus.raft:_receive", major=False)
+        yield Happening(text, "wraft.core._consensus.raft:_receive", major=False)
 
 
 def _on_configuration(event: MemberStep) -> Iterator[Happening]:
@@ -93,7 +93,7 @@ def _on_configuration(event: MemberStep) -> Iterator[Happening]:
     new = after.configuration
     if new == before.configuration or after.role is not Role.LEADER:
         return
-    me, source = name(event.member), "wraft.core.consensus.membership.changes:reconfigure"
+    me, source = name(event.member), "wraft.core._consensus.membership.changes:reconfigure"
     if new.is_joint:
         text = f"{me} adds a joint configuration. From now on a decision needs two majorities: one "
         text += f"of {names(new.outgoing)}, and one of {names(new.voters)}."

@@ -5,9 +5,10 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.types import COMMAND, CONFIGURATION, Entry, NodeId
-from wraft.core.wire.messages import (
+from wraft.core import NodeId
+from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._types import COMMAND, CONFIGURATION, Entry
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     Message,

@@ -43,39 +43,39 @@ class Lazy(click.Command):
 
 GROUPS: Final = {
     "everyday": {
-        "status": Lazy("node.cli.status:status", "show the status of a member and its cluster"),
-        "put": Lazy("node.cli.values:put", "set a key in the key/value store"),
-        "get": Lazy("node.cli.values:get", "print the value of a key, or list keys"),
-        "delete": Lazy("node.cli.values:delete", "delete a key"),
-        "watch": Lazy("node.cli.values:watch", "print changes to keys as they happen"),
-        "lock": Lazy("node.cli.lock:run", "run a command while holding a lock"),
-        "propose": Lazy("node.cli.state:propose", "apply a command to the state"),
-        "state": Lazy("node.cli.state:state", "print the replicated state as JSON"),
+        "status": Lazy("node._cli.status:status", "show the status of a member and its cluster"),
+        "put": Lazy("node._cli.values:put", "set a key in the key/value store"),
+        "get": Lazy("node._cli.values:get", "print the value of a key, or list keys"),
+        "delete": Lazy("node._cli.values:delete", "delete a key"),
+        "watch": Lazy("node._cli.values:watch", "print changes to keys as they happen"),
+        "lock": Lazy("node._cli.lock:run", "run a command while holding a lock"),
+        "propose": Lazy("node._cli.state:propose", "apply a command to the state"),
+        "state": Lazy("node._cli.state:state", "print the replicated state as JSON"),
     },
     "cluster": {
-        "new": Lazy("node.cli.credentials:new", "generate a key for a new cluster"),
-        "run": Lazy("node.cli.run:run", "run a member until SIGTERM or Ctrl-C"),
-        "init": Lazy("node.cli.admin:init", "initialize a cluster of running members"),
-        "wait": Lazy("node.cli.status:wait", "wait until all voters are up and in sync"),
-        "members": Lazy("node.cli.admin:members", "list or change the members"),
-        "token": Lazy("node.cli.credentials:token", "create, list or revoke client tokens"),
-        "transfer": Lazy("node.cli.admin:transfer", "make another voter the leader"),
-        "snapshot": Lazy("node.cli.admin:snapshot", "compact the journal now"),
+        "new": Lazy("node._cli.credentials:new", "generate a key for a new cluster"),
+        "run": Lazy("node._cli.run:run", "run a member until SIGTERM or Ctrl-C"),
+        "init": Lazy("node._cli.admin:init", "initialize a cluster of running members"),
+        "wait": Lazy("node._cli.status:wait", "wait until all voters are up and in sync"),
+        "members": Lazy("node._cli.admin:members", "list or change the members"),
+        "token": Lazy("node._cli.credentials:token", "create, list or revoke client tokens"),
+        "transfer": Lazy("node._cli.admin:transfer", "make another voter the leader"),
+        "snapshot": Lazy("node._cli.admin:snapshot", "compact the journal now"),
     },
     "recovery": {
-        "doctor": Lazy("node.cli.doctor:doctor", "diagnose problems and suggest fixes"),
-        "backup": Lazy("node.cli.backup:backup", "back up a running cluster to a file"),
-        "restore": Lazy("node.cli.backup:restore", "create a new cluster from a backup"),
+        "doctor": Lazy("node._cli.doctor:doctor", "diagnose problems and suggest fixes"),
+        "backup": Lazy("node._cli.backup:backup", "back up a running cluster to a file"),
+        "restore": Lazy("node._cli.backup:restore", "create a new cluster from a backup"),
         "force-new-cluster": Lazy(
-            "node.cli.force_new_cluster:run", "recover from a lost majority or a stuck entry"
+            "node._cli.force_new_cluster:run", "recover from a lost majority or a stuck entry"
         ),
     },
     "web": {
-        "web": Lazy("web.cli:web", "create, serve and build a browser app"),
+        "web": Lazy("web._tools.cli:web", "create, serve and build a browser app"),
         "introducer": Lazy(
-            "introducer.cli:introducer", "run the server through which members find each other"
+            "introducer._cli:introducer", "run the server through which members find each other"
         ),
-        "keeper": Lazy("keeper.cli:keeper", "list or delete the copies that a keeper stores"),
+        "keeper": Lazy("keeper._cli:keeper", "list or delete the copies that a keeper stores"),
     },
 }
 """All subcommands, under the headings of `--help`."""

@@ -3,13 +3,13 @@
 Run the members with the `Coordination` State, then use `Cluster(client)` or `Cluster(member.node)`.
 """
 
-from wraft.coordination.client.blocking import BlockingCluster
-from wraft.coordination.client.claims import Lock, Queue, TakenItem
-from wraft.coordination.client.cluster import Cluster
-from wraft.coordination.client.connection import MemberConnection
-from wraft.coordination.client.leases import Lease
-from wraft.coordination.client.watches import Mirror
-from wraft.coordination.errors import (
+from wraft.coordination._client.blocking import BlockingCluster
+from wraft.coordination._client.claims import Lock, Queue, TakenItem
+from wraft.coordination._client.cluster import Cluster
+from wraft.coordination._client.connection import MemberConnection
+from wraft.coordination._client.leases import Lease
+from wraft.coordination._client.watches import Mirror
+from wraft.coordination._errors import (
     Compacted,
     Conflict,
     CoordinationError,
@@ -18,10 +18,10 @@ from wraft.coordination.errors import (
     MirrorStopped,
     PermissionDenied,
 )
-from wraft.coordination.state.commands import Check, Delete, Holds, Put
-from wraft.coordination.state.coordination import Coordination
-from wraft.coordination.state.queries import Entries, Holder
-from wraft.coordination.state.store import Entry
+from wraft.coordination._state.commands import Check, Delete, Holds, Put
+from wraft.coordination._state.coordination import Coordination
+from wraft.coordination._state.queries import Entries, Holder
+from wraft.coordination._state.store import Entry
 
 __all__ = [
     "BlockingCluster",

@@ -8,9 +8,9 @@ Run it with `wraft introducer`, or from Python with `serve`. See docs/reference/
 the protocol.
 """
 
-from wraft.introducer.ice_servers import IceServers
-from wraft.introducer.limits import Limits
-from wraft.introducer.websocket_server import KeeperError, Server, serve
-from wraft.transport.common.signalling import PROTOCOL
+from wraft.introducer._ice_servers import IceServers
+from wraft.introducer._limits import Limits
+from wraft.introducer._websocket_server import KeeperError, Server, serve
+from wraft.transport.common.unstable.signalling import PROTOCOL
 
 __all__ = ["PROTOCOL", "IceServers", "KeeperError", "Limits", "Server", "serve"]

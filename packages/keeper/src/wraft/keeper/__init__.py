@@ -1,12 +1,12 @@
 """The keeper server, which votes for any number of clusters and stores their encrypted logs.
 
 `wraft introducer --keep DIR` runs it and provides its WebSockets. Its Raft rules are in
-`wraft.core.keeper`, and its protocol is in `wraft.transport.keeper.frames`.
+`wraft.core._keeper`, and its protocol is in `wraft.transport.keeper._frames`.
 """
 
-from wraft.keeper.copies import Limits
-from wraft.keeper.database import DatabaseError
-from wraft.keeper.server import KeeperServer, MemberConnection, MemberSocket, Statistics
+from wraft.keeper._copies import Limits
+from wraft.keeper._database import DatabaseError
+from wraft.keeper._server import KeeperServer, MemberConnection, MemberSocket, Statistics
 
 __all__ = [
     "DatabaseError",

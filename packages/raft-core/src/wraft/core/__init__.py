@@ -1,75 +1,50 @@
 """Raft consensus in plain Python, for CPython and for Pyodide in the browser.
 
 Start with ``Node``, your own ``State``, and a storage and a transport from ``wraft.core.memory`` or
-another WRaft package. The algorithm itself, free of I/O, is in ``wraft.core.consensus.raft``.
+another WRaft package. The algorithm itself, free of I/O, is in ``wraft.core._consensus.raft``.
 """
 
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from wraft.core.config import PROCESS, Config
-from wraft.core.context import Context
+from wraft.core._config import PROCESS, Config
+from wraft.core._context import Context, StableRandom
+from wraft.core._state_machine.commands import NEW_ID, Call, command
+from wraft.core._types import NodeId, Role, is_keeper, name_of
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     CommandFailed,
-    Diverged,
     InvalidConfig,
-    InvalidState,
-    JournalDamaged,
     NoLeader,
     OperationRefused,
     OutcomeUnknown,
     Overloaded,
-    QuotaExceeded,
     RaftError,
     Refused,
-    Removed,
-    StateFailed,
     Stopped,
     StorageError,
-    StorageFailed,
-    StorageFull,
-    StorageInUse,
-    Superseded,
     TooLarge,
-    UnsupportedVersion,
-    WrongApp,
-    WrongJournal,
 )
-from wraft.core.interfaces import (
-    ComparedState,
-    ForcedState,
-    Journal,
-    SizedState,
-    SnapshotState,
-    State,
-    Storage,
-    TimedState,
-    Transport,
-    VersionedState,
-)
-from wraft.core.state_machine.commands import NEW_ID, Call, command
-from wraft.core.types import NodeId, Role, is_keeper, name_of
+from wraft.core.interfaces import Journal, State, Storage, Transport
 
 if TYPE_CHECKING:
-    from wraft.core.admin import Admin
-    from wraft.core.driver.corruption import CorruptState
-    from wraft.core.driver.durable_queue import QueuedCommand
-    from wraft.core.journal.startup import prepare_bootstrap
-    from wraft.core.node import BlockingNode, Node
-    from wraft.core.observability.status import Status
-    from wraft.core.viewer import Viewer
-    from wraft.core.wire.decoding import MsgpackDecoder
+    from wraft.core._admin import Admin
+    from wraft.core._determinism import StateChecks
+    from wraft.core._driver.durable_queue import QueuedCommand
+    from wraft.core._journal.startup import prepare_bootstrap
+    from wraft.core._node import BlockingNode, Node
+    from wraft.core._viewer import Viewer
+    from wraft.core._wire.decoding import MsgpackDecoder
+    from wraft.core.status import Status
 else:
     _LAZY_MODULES = (
-        "wire.decoding",
-        "admin",
-        "node",
-        "observability.status",
-        "driver.durable_queue",
-        "driver.corruption",
-        "journal.startup",
-        "viewer",
+        "_wire.decoding",
+        "_admin",
+        "_node",
+        "status",
+        "_driver.durable_queue",
+        "_journal.startup",
+        "_viewer",
+        "_determinism",
     )
 
     def __getattr__(name: str) -> object:
@@ -87,18 +62,11 @@ __all__ = [
     "Admin",
     "BlockingNode",
     "Call",
-    "ClusterVersionTooLow",
     "CommandFailed",
-    "ComparedState",
     "Config",
     "Context",
-    "CorruptState",
-    "Diverged",
-    "ForcedState",
     "InvalidConfig",
-    "InvalidState",
     "Journal",
-    "JournalDamaged",
     "MsgpackDecoder",
     "NoLeader",
     "Node",
@@ -107,31 +75,19 @@ __all__ = [
     "OutcomeUnknown",
     "Overloaded",
     "QueuedCommand",
-    "QuotaExceeded",
     "RaftError",
     "Refused",
-    "Removed",
     "Role",
-    "SizedState",
-    "SnapshotState",
+    "StableRandom",
     "State",
-    "StateFailed",
+    "StateChecks",
     "Status",
     "Stopped",
     "Storage",
     "StorageError",
-    "StorageFailed",
-    "StorageFull",
-    "StorageInUse",
-    "Superseded",
-    "TimedState",
     "TooLarge",
     "Transport",
-    "UnsupportedVersion",
-    "VersionedState",
     "Viewer",
-    "WrongApp",
-    "WrongJournal",
     "command",
     "is_keeper",
     "name_of",

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias, TypeVar, r
 
 from msgspec import Struct
 
-from wraft.core.checks import check_flag, check_type
-from wraft.core.context import Context
+from wraft.core._checks import check_flag, check_type
+from wraft.core._context import Context
+from wraft.core._types import NodeId
 from wraft.core.errors import InvalidConfig
-from wraft.core.types import NodeId
 
 Command_contra = TypeVar("Command_contra", contravariant=True)
 Command_co = TypeVar("Command_co", covariant=True)
@@ -335,7 +335,7 @@ class TimedState(Protocol[Command_co]):
 class ForcedState(Protocol):
     """A State that is notified when its cluster is recovered from a backup or a survivor.
 
-    Such a recovery can lose commands (``journal.forced_recovery``), so a State that issues
+    Such a recovery can lose commands (``wraft.core.recovery``), so a State that issues
     increasing numbers, such as fencing tokens, could otherwise issue the same number twice.
     """
 

@@ -8,9 +8,9 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from typing import Final, TypeAlias
 
-from wraft.core.checks import check_flag, check_node_id, check_number
+from wraft.core._checks import check_flag, check_node_id, check_number
+from wraft.core._types import NodeId
 from wraft.core.interfaces import Journal
-from wraft.core.types import NodeId
 
 Deliver: TypeAlias = Callable[[NodeId, bytes], None]
 PeersChanged: TypeAlias = Callable[[frozenset[NodeId]], None]

@@ -21,20 +21,28 @@ from typing import Any, Final, Generic, Literal, Protocol, Self, overload
 
 import msgspec
 
-from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, Status, Transport
-from wraft.core.checks import check_number, check_type
-from wraft.core.determinism import StateChecks
+from wraft.core import (
+    Config,
+    InvalidConfig,
+    Node,
+    NodeId,
+    NoLeader,
+    Role,
+    StateChecks,
+    Status,
+    Transport,
+)
 from wraft.core.errors import NondeterminismError
 from wraft.core.interfaces import S_co
+from wraft.core.unstable import check_number, check_type
 from wraft.introducer import serve as serve_introducer
-from wraft.node.member.member import Member
-from wraft.node.member.network import Network, keeper_part, parts_of
-from wraft.node.service.rights import ALL_RIGHTS, Rights
-from wraft.node.service.tokens import Tokens
-from wraft.transport.common.cluster_key import Kind, new_key
-from wraft.transport.common.combined import CombinedTransport
+from wraft.node._member.member import Member
+from wraft.node._member.network import Network, keeper_part, parts_of
+from wraft.node._service.rights import ALL_RIGHTS, Rights
+from wraft.node._service.tokens import Tokens
+from wraft.transport.common import CombinedTransport, Kind, new_key
 from wraft.transport.keeper import KeeperTransport
-from wraft.transport.keeper.frames import PATH as KEEPER_PATH
+from wraft.transport.keeper.unstable import PATH as KEEPER_PATH
 
 __all__ = ["LocalCluster", "MakeCluster", "WaitTimedOut"]
 
@@ -61,7 +69,7 @@ class LocalCluster(Generic[S_co]):
         `wraft-node[webrtc]`
     :param keepers: the number of keepers, which then vote instead of the members, so that any
         member can write alone. `partition` does not affect them. Requires `wraft[keeper]`
-    :param checked: check the State for nondeterminism (`wraft.core.determinism.StateChecks`). The
+    :param checked: check the State for nondeterminism (`wraft.core.StateChecks`). The
         first violation stops all members, and both pending calls and the end of the block raise
         `NondeterminismError`
     :raises TypeError: `state` is an instance instead of a class or function
@@ -166,7 +174,9 @@ class LocalCluster(Generic[S_co]):
         number = self.leader_number
         await self._keeper_parts[number].keep(self[number].admin, timeout=self.timeout)
         await self.wait_for(
-            lambda: all(one.keepers and one.settled for one in self._statuses().values()),
+            lambda: all(
+                one.keepers and one.configuration.settled for one in self._statuses().values()
+            ),
             "a kept cluster",
         )
 
@@ -367,7 +377,7 @@ class LocalCluster(Generic[S_co]):
     def _has_followed_leader(self) -> bool:
         leader = self.leader.status()
         if leader.keepers:
-            progress = (leader.progress.get(keeper) for keeper in leader.keepers)
+            progress = (leader.peers.progress.get(keeper) for keeper in leader.keepers)
             answered = sum(one is not None and one.match_index > 0 for one in progress)
             return 2 * answered > len(leader.keepers)
         followers = [
@@ -385,7 +395,10 @@ class LocalCluster(Generic[S_co]):
         return (
             len(leaders) == 1
             and None not in leaders
-            and all(len(status.voters) == self._size and status.settled for status in statuses)
+            and all(
+                len(status.voters) == self._size and status.configuration.settled
+                for status in statuses
+            )
         )
 
     def _statuses(self) -> dict[int, Status]:

@@ -11,17 +11,15 @@
 ``docs/how_to/testing.md`` describes them. This package may import all of ``wraft.core``.
 """
 
-from wraft.testing.conformance.state import check_state
-from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
-from wraft.testing.replica import Replica
-from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
-from wraft.testing.simulation.world import SimulationFailed, simulate
+from wraft.testing._invariants.base import InvariantViolated
+from wraft.testing._replica import Replica
+from wraft.testing._simulation.profiles import PROFILES, Profile, profile_of
+from wraft.testing._simulation.world import SimulationFailed, simulate
+from wraft.testing.conformance._state import check_state
 
 __all__ = [
     "PROFILES",
-    "Invariant",
     "InvariantViolated",
-    "Invariants",
     "Profile",
     "Replica",
     "SimulationFailed",

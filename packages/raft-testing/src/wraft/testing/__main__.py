@@ -12,9 +12,9 @@ from typing import Any
 
 import click
 
-from wraft.testing import campaign
-from wraft.testing.simulation.profiles import PROFILES, profile_of
-from wraft.testing.simulation.world import STEPS, SimulationFailed, simulate
+from wraft.testing import _campaign as campaign
+from wraft.testing._simulation.profiles import PROFILES, profile_of
+from wraft.testing._simulation.world import STEPS, SimulationFailed, simulate
 
 _SETTINGS = {"help_option_names": ["-h", "--help"], "show_default": True}
 _POSITIVE = click.IntRange(1)  # A campaign of 0 histories would look like a success.

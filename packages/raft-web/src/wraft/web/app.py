@@ -22,8 +22,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, overload
 
 if TYPE_CHECKING:
     from wraft.core import Call, Config, RaftError, Status
+    from wraft.core.events import Event
     from wraft.core.interfaces import HasApplyState
-    from wraft.core.observability.events import Event
     from wraft.web.elements import JsElement
     from wraft.web.internals import Internals
 
@@ -243,7 +243,7 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         """Show the user an exception that the app raised. A `RaftError` is not shown again."""
 
     def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
-        """Call `callback` with each `wraft.core.observability.events.Event`.
+        """Call `callback` with each `wraft.core.events.Event`.
 
         :returns: a function that ends the subscription
         """

@@ -11,9 +11,9 @@ from wraft.transport.common import CombinedTransport
 
 if TYPE_CHECKING:
     from wraft.core import Node
-    from wraft.transport.common.cluster_key import Durability
+    from wraft.transport.common import Durability
     from wraft.transport.keeper import KeeperTransport
-    from wraft.transport.webrtc.browser.transport import BrowserTransport
+    from wraft.transport.webrtc.browser import BrowserTransport
 
 
 class Link(NamedTuple):

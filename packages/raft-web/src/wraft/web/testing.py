@@ -27,14 +27,13 @@ from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from urllib.parse import quote
 
 from wraft.core import RaftError, Refused
-from wraft.core.state_machine.commands import Guess
-from wraft.core.state_machine.timeline import Contents
+from wraft.core.unstable import Contents, Guess
 from wraft.testing import Replica
+from wraft.web._shell.page.urls import format_fragment
+from wraft.web._view.optimistic import OptimisticState
+from wraft.web._view.rendering import App, InvalidField, call_handler
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
-from wraft.web.optimistic import OptimisticState
-from wraft.web.page.urls import format_fragment
-from wraft.web.view import App, InvalidField, call_handler
 
 if TYPE_CHECKING:
     from wraft.web.app import Room

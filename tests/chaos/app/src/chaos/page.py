@@ -28,8 +28,8 @@ from chaos.answers import QUEUED, Answer, answer_of
 from chaos.link_faults import LinkFaults
 from wraft.core import Call
 from wraft.core.errors import RaftError
-from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.transport.webrtc.browser.connection import BrowserConnection
+from wraft.core.keyvalue import KeyValue
+from wraft.transport.webrtc._browser.connection import BrowserConnection
 from wraft.web.app import FullRoom
 from wraft.web.elements import JsElement
 

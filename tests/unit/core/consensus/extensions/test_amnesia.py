@@ -6,12 +6,12 @@
 import pytest
 
 from tests.unit.core.support import ABC, Member, append, leadership_of, sent
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Proposed, Write
-from wraft.core.consensus.extensions.amnesia import own_incarnation, recovery_warning
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendReply, Recovered
-from wraft.core.wire.records import Incarnation
+from wraft.core import NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Proposed, Write
+from wraft.core._consensus.extensions.amnesia import own_incarnation, recovery_warning
+from wraft.core._wire.messages import AppendReply, Recovered
+from wraft.core._wire.records import Incarnation
 
 RECOVERING = Incarnation(2, recovering=True, configuration_index=1)
 

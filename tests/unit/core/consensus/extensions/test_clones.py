@@ -3,11 +3,11 @@
 import pytest
 
 from tests.unit.core.support import Member, sent
-from wraft.core.config import Config
-from wraft.core.consensus.effects import SnapshotTaken
+from wraft.core import Config
+from wraft.core._consensus.effects import SnapshotTaken
+from wraft.core._wire.messages import Acknowledged, AppendReply
+from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Superseded
-from wraft.core.wire.messages import Acknowledged, AppendReply
-from wraft.core.wire.records import Incarnation
 
 EPOCH = 7
 

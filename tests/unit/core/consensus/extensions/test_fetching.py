@@ -6,22 +6,21 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.support import Member, append, configured, entries, request_vote, sent, terms
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import (
     ApplyFailed,
     Output,
     PeersChanged,
     ReadRequested,
     SnapshotTaken,
 )
-from wraft.core.consensus.extensions.keepers import MAX_TERM_STARTS
-from wraft.core.consensus.log import Snapshot, encode_snapshot, prepare_snapshot
-from wraft.core.consensus.membership.changes import apply_change, why_impossible
-from wraft.core.errors import Diverged
-from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
-from wraft.core.types import NOOP, RANDOM_BITS, Entry, Index, Role, Term
-from wraft.core.wire.messages import (
+from wraft.core._consensus.extensions.keepers import MAX_TERM_STARTS
+from wraft.core._consensus.log import Snapshot, encode_snapshot, prepare_snapshot
+from wraft.core._consensus.membership.changes import apply_change, why_impossible
+from wraft.core._keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
+from wraft.core._types import NOOP, RANDOM_BITS, Entry, Index, Term
+from wraft.core._wire.messages import (
     Acknowledged,
     AppendEntries,
     AppendReply,
@@ -34,7 +33,8 @@ from wraft.core.wire.messages import (
     RequestVote,
     VoteReply,
 )
-from wraft.core.wire.records import Incarnation
+from wraft.core._wire.records import Incarnation
+from wraft.core.errors import Diverged
 
 ONE = Configuration.of(["@0"], "ab")
 THREE = Configuration.of(["@0", "@1", "@2"], "ab")

@@ -5,10 +5,9 @@ from math import inf
 from tests.unit.core.changes import connect, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, leadership_of, sent
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Proposed
-from wraft.core.types import Role
-from wraft.core.wire.messages import AppendEntries, TimeoutNow, VoteReply
+from wraft.core import Config, Role
+from wraft.core._consensus.effects import Proposed
+from wraft.core._wire.messages import AppendEntries, TimeoutNow, VoteReply
 
 HEARTBEAT = Config().heartbeat_interval
 TIMEOUT = Config().election_timeout

@@ -20,14 +20,14 @@ from tests.unit.core.consensus.extensions.test_fetching import (
     history,
 )
 from tests.unit.core.support import Member
-from wraft.core.config import Config
-from wraft.core.consensus.effects import Output, PeersChanged, Proposed, SnapshotTaken
-from wraft.core.consensus.log import Snapshot, follow
+from wraft.core import Config
+from wraft.core._consensus.effects import Output, PeersChanged, Proposed, SnapshotTaken
+from wraft.core._consensus.log import Snapshot, follow
+from wraft.core._keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
+from wraft.core._types import MAX_COUNT
+from wraft.core._wire.codec import decode_message, encode_message
+from wraft.core._wire.messages import Header
 from wraft.core.errors import Diverged, MalformedMessage, UnsupportedVersion
-from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
-from wraft.core.types import MAX_COUNT
-from wraft.core.wire.codec import decode_message, encode_message
-from wraft.core.wire.messages import Header
 
 CONFIG = Config(max_append_bytes=100, snapshot_chunk_bytes=30, trailing_entries=1)
 EXTREMES = (0, 1, 2**28, 2**48, 2**52 - 1, 2**52, 2**62 - 1, MAX_COUNT - 1, MAX_COUNT)

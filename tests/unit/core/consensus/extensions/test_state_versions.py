@@ -14,16 +14,11 @@ from tests.unit.core.support import (
     request_vote,
     sent,
 )
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.consensus.effects import (
-    ApplyFailed,
-    HeaderReceived,
-    Output,
-    Proposed,
-)
-from wraft.core.types import CONFIGURATION, Role
-from wraft.core.wire.messages import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, Output, Proposed
+from wraft.core._types import CONFIGURATION
+from wraft.core._wire.messages import (
     TOO_NEW,
     AppendEntries,
     Header,

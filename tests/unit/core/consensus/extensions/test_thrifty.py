@@ -15,13 +15,12 @@ from tests.unit.core.thrifty import (
     leader,
     propose,
 )
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Output, PeersChanged, Proposed, ReadRequested, Unreachable
-from wraft.core.consensus.extension_state import ResponseTime
-from wraft.core.consensus.extensions.thrifty import TOLERANCE
-from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendReply
+from wraft.core import Config, NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Output, PeersChanged, Proposed, ReadRequested, Unreachable
+from wraft.core._consensus.extension_state import ResponseTime
+from wraft.core._consensus.extensions.thrifty import TOLERANCE
+from wraft.core._wire.messages import AppendReply
 
 # --- entries ------------------------------------------------------------------------------------
 

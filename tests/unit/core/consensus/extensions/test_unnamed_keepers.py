@@ -17,14 +17,13 @@ from tests.unit.core.consensus.extensions.test_fetching import (
     fetch,
 )
 from tests.unit.core.support import Member, configured, entries, sent, terms
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import OperationRequested, PeersChanged
-from wraft.core.consensus.log import Snapshot
-from wraft.core.keeper import KeeperReply
-from wraft.core.observability.status import status_of
-from wraft.core.types import Role, next_generation
-from wraft.core.wire.messages import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import OperationRequested, PeersChanged
+from wraft.core._consensus.log import Snapshot
+from wraft.core._keeper import KeeperReply
+from wraft.core._types import next_generation
+from wraft.core._wire.messages import (
     AppendReply,
     FetchLog,
     FetchReply,
@@ -34,6 +33,7 @@ from wraft.core.wire.messages import (
     SnapshotReply,
     VoteReply,
 )
+from wraft.core.status import status_of
 
 DEVICES = Configuration.of("abc")
 LEARNING = Configuration.of("abc", ["@0"])

@@ -8,15 +8,15 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.strategies import configurations
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.membership.automatic import (
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.membership.automatic import (
     next_exchange,
     next_growth,
     next_replacement,
     next_substitution,
     next_without_windows,
 )
-from wraft.core.consensus.quorum import fault_tolerance
+from wraft.core._consensus.quorum import fault_tolerance
 
 of = Configuration.of
 OLD, NEW, NEWER = "b-00000001", "b-00000002", "b-00000003"

@@ -3,10 +3,10 @@
 import pytest
 
 from tests.unit.core.support import Member, request_vote
-from wraft.core.consensus.effects import Bootstrap, HeaderReceived, PeersChanged
-from wraft.core.consensus.membership.bootstrap import why_refused
-from wraft.core.types import Role
-from wraft.core.wire.messages import Header
+from wraft.core import Role
+from wraft.core._consensus.effects import Bootstrap, HeaderReceived, PeersChanged
+from wraft.core._consensus.membership.bootstrap import why_refused
+from wraft.core._wire.messages import Header
 
 
 def test_the_member_is_the_only_voter_and_leads_when_that_is_durable() -> None:

@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration
-from wraft.core.consensus.membership.changes import apply_change, why_impossible
-from wraft.core.wire.messages import MembersChange
+from wraft.core._consensus.configuration import MAX_CHOSEN, Configuration
+from wraft.core._consensus.membership.changes import apply_change, why_impossible
+from wraft.core._wire.messages import MembersChange
 
 of = Configuration.of
 KINDS = ("add", "promote", "demote", "learn", "remove")

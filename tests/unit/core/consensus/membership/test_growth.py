@@ -13,9 +13,9 @@ from tests.unit.core.changes import (
     single_voter,
 )
 from tests.unit.core.support import Member, leadership_of
-from wraft.core.config import Config
-from wraft.core.consensus.effects import OperationRequested
-from wraft.core.wire.messages import AppendReply, TransferRequest
+from wraft.core import Config
+from wraft.core._consensus.effects import OperationRequested
+from wraft.core._wire.messages import AppendReply, TransferRequest
 
 
 @pytest.mark.parametrize("caught_up, voters", [("bcd", "abc"), ("bcde", "abcde")])

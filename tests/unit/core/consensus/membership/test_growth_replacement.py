@@ -9,8 +9,7 @@ from tests.unit.core.changes import (
     settled,
 )
 from tests.unit.core.support import Member, leadership_of
-from wraft.core.config import Config
-from wraft.core.types import NodeId
+from wraft.core import Config, NodeId
 
 OLD, NEW = "b-00000001", "b-00000002"
 CONFIG = Config(replacement_timeout=5.0)

@@ -14,11 +14,10 @@ from tests.unit.core.changes import (
     single_voter,
 )
 from tests.unit.core.support import Member, leadership_of
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import HeaderReceived
-from wraft.core.types import NodeId, Role
-from wraft.core.wire.messages import AppendReply, Header
+from wraft.core import Config, NodeId, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import HeaderReceived
+from wraft.core._wire.messages import AppendReply, Header
 
 CONFIG = Config(replacement_timeout=5.0, learner_timeout=1000.0, voter_priority=1)
 AS_PROCESS = replace(CONFIG, voter_priority=2)

@@ -4,9 +4,9 @@ from collections.abc import Callable
 
 from tests.unit.core.roles import follower, in_every_role, whole_state
 from tests.unit.core.support import Member, append, only
-from wraft.core.consensus.effects import OperationRequested, PeersChanged
-from wraft.core.consensus.extensions.amnesia import known_recovering
-from wraft.core.wire.messages import LogSummary, LogSurvey
+from wraft.core._consensus.effects import OperationRequested, PeersChanged
+from wraft.core._consensus.extensions.amnesia import known_recovering
+from wraft.core._wire.messages import LogSummary, LogSurvey
 
 SUMMARY = LogSummary(7, 2, 6, recovering=True)
 

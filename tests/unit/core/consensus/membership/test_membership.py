@@ -15,10 +15,10 @@ from tests.unit.core.changes import (
     settled,
 )
 from tests.unit.core.support import Member, leadership_of, sent
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import OperationRequested, Proposed
-from wraft.core.wire.messages import (
+from wraft.core import Config
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import OperationRequested, Proposed
+from wraft.core._wire.messages import (
     DONE,
     REFUSED,
     STALE,

@@ -2,14 +2,10 @@
 
 from tests.unit.core.changes import HEARTBEAT, appended, connect, members_of, of, single_voter
 from tests.unit.core.support import Member, append
-from wraft.core.consensus.effects import HeaderReceived
-from wraft.core.consensus.membership.other_clusters import (
-    are_separate,
-    may_join,
-    own_header,
-)
-from wraft.core.types import next_generation
-from wraft.core.wire.messages import Header
+from wraft.core._consensus.effects import HeaderReceived
+from wraft.core._consensus.membership.other_clusters import are_separate, may_join, own_header
+from wraft.core._types import next_generation
+from wraft.core._wire.messages import Header
 
 
 def test_members_are_separate_only_if_both_have_a_cluster() -> None:

@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, append, configured, sent
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Output
-from wraft.core.types import Role, next_generation
-from wraft.core.wire.messages import (
+from wraft.core import Config, Role
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Output
+from wraft.core._types import next_generation
+from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
     InstallSnapshot,

@@ -4,9 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.testing.simulation.support import leader_of, running
-from wraft.core.types import name_of
-from wraft.testing import PROFILES, simulate
-from wraft.testing.invariants import InvariantViolated
+from wraft.core import name_of
+from wraft.testing import PROFILES, InvariantViolated, simulate
 
 RECOVERY = PROFILES["recovery"]
 
@@ -36,7 +35,7 @@ def test_a_recovery_within_the_old_generation_is_a_violation(
 ) -> None:
     world = running(replace(RECOVERY, established=1.0), 0.0)
     survivor = leader_of(world.cluster)
-    monkeypatch.setattr("wraft.core.journal.forced_recovery.next_generation", lambda term: term + 1)
+    monkeypatch.setattr("wraft.core.recovery.next_generation", lambda term: term + 1)
     world.cluster.crash(survivor)
     with pytest.raises(InvariantViolated, match="forced new cluster: "):
         world.lost_majorities.recover(world.cluster.members[survivor])

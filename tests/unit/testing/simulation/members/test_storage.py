@@ -1,14 +1,14 @@
 from collections.abc import Callable
 from random import Random
 
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Checkpoint
-from wraft.core.consensus.log import Snapshot
-from wraft.core.journal.records import checkpoint_record, first_record, restore
-from wraft.core.types import COMMAND, Entry
-from wraft.core.wire.records import Incarnation, Step, encode_record
-from wraft.testing.simulation.schedule import Schedule
-from wraft.testing.simulation.storage import SimulatedStorage
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import Checkpoint
+from wraft.core._consensus.log import Snapshot
+from wraft.core._journal.records import checkpoint_record, first_record, restore
+from wraft.core._types import COMMAND, Entry
+from wraft.core._wire.records import Incarnation, Step, encode_record
+from wraft.testing._simulation.schedule import Schedule
+from wraft.testing._simulation.storage import SimulatedStorage
 
 
 def record(number: int, *, truncate_from: int = 0, term: int = 1) -> bytes:

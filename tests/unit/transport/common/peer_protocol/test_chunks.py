@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.framing import (
+from wraft.transport.common.unstable.framing import (
     MAX_CHUNK,
     Assembler,
     Chunk,

@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.framing import (
+from wraft.transport.common.unstable.framing import (
     BYE,
     CHUNK,
     CHUNK_HEADER,

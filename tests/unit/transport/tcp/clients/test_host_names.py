@@ -44,7 +44,7 @@ def name(members: list[Member]) -> str:
 async def test_a_client_reaches_each_member_of_a_name_in_turn(
     members: list[Member], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp.client.CONNECT_TIMEOUT", 3600)
+    monkeypatch.setattr("wraft.transport.tcp._client.CONNECT_TIMEOUT", 3600)
     client = Client(name(members))
     reached: set[str] = set()
     async with asyncio.timeout(TIMEOUT):

@@ -19,11 +19,13 @@ from tests.unit.transport.tcp.clients.test_token_handshake import (
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected
 from tests.waiting import eventually
-from wraft.transport.common.client_token import Admission, Verdict
-from wraft.transport.common.framing import split
-from wraft.transport.common.time_share import TimeShare
-from wraft.transport.tcp import ClientConnection, TcpClient, client_connection, mesh
-from wraft.transport.tcp.control_frames import encode_hello
+from wraft.transport.common.unstable.client_token import Admission, Verdict
+from wraft.transport.common.unstable.framing import split
+from wraft.transport.common.unstable.time_share import TimeShare
+from wraft.transport.tcp import ClientConnection, TcpClient
+from wraft.transport.tcp import _client_connection as client_connection
+from wraft.transport.tcp import _mesh as mesh
+from wraft.transport.tcp._control_frames import encode_hello
 
 pytestmark = pytest.mark.real_clock
 

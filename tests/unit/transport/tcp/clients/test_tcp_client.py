@@ -13,12 +13,8 @@ from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, conn
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.tcp import (
-    ClientConnection,
-    NoMemberFound,
-    TcpClient,
-    connection,
-)
+from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
+from wraft.transport.tcp import _connection as connection
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -117,7 +113,7 @@ async def test_each_failure_has_its_reason(start: StartMember) -> None:
 async def test_a_member_refuses_clients_if_it_serves_none_or_too_many(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp.client_connection._MAX_CLIENTS", 1)
+    monkeypatch.setattr("wraft.transport.tcp._client_connection._MAX_CLIENTS", 1)
     one = await start(1)
     reasons: list[str] = []
     client = await TcpClient(KEY, one.address).connect(lambda _: None, reasons.append)
@@ -161,7 +157,7 @@ async def test_an_address_that_does_not_answer_keeps_no_client_waiting(
     """For example one that only the members can reach, or that of a machine without power."""
     member = await start(1)
     serve(member)
-    monkeypatch.setattr("wraft.transport.tcp.client.CONNECT_TIMEOUT", 3600)
+    monkeypatch.setattr("wraft.transport.tcp._client.CONNECT_TIMEOUT", 3600)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
         client = Client(address, member.address)

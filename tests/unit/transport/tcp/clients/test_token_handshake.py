@@ -19,11 +19,17 @@ from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
 from tests.unit.transport.tcp.test_man_in_the_middle import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
-from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
-from wraft.transport.tcp.addresses import Addresses
-from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
-from wraft.transport.tcp.control_frames import (
+from wraft.transport.common.unstable.client_token import (
+    Admission,
+    ClientToken,
+    Verdict,
+    Verifier,
+    new_token,
+)
+from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient, verifier_of
+from wraft.transport.tcp._addresses import Addresses
+from wraft.transport.tcp._certificates import DerivedCertificates, NoCertificate
+from wraft.transport.tcp._control_frames import (
     CONTROL,
     LENGTH,
     TOKEN_PREFIX,
@@ -34,7 +40,6 @@ from wraft.transport.tcp.control_frames import (
     TokenAnswer,
     decode_answer,
     encode_hello,
-    verifier_of,
 )
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
@@ -167,7 +172,7 @@ async def test_a_proof_is_worthless_on_another_connection(start: StartMember) ->
     """So whoever answers at an address cannot pass it on to a member."""
     member = await start(1)
     serve(member, Verdict.ACCEPTED, VERIFIER)
-    with patch("wraft.transport.tcp.client.encode_hello", wraps=encode_hello) as sent:
+    with patch("wraft.transport.tcp._client.encode_hello", wraps=encode_hello) as sent:
         link = await TcpClient(TOKEN, member.address).connect(print, print)
     link.close("done")
     async with stranger(member) as one, stranger(member) as other:
@@ -235,7 +240,7 @@ async def test_a_client_believes_nobody_who_does_not_know_its_token(
 async def test_who_waits_for_a_verdict_is_limited_like_any_stranger(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("wraft.transport.tcp.mesh._MAX_PENDING", 1)
+    monkeypatch.setattr("wraft.transport.tcp._mesh._MAX_PENDING", 1)
     member = await start(1)
     checks: list[asyncio.Future[Admission]] = []
 

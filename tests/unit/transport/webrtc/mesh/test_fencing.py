@@ -12,7 +12,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
-from wraft.transport.common.framing import Incarnation, Superseded, encode
+from wraft.transport.common.unstable.framing import Incarnation, Superseded, encode
 from wraft.transport.webrtc import IntroducerRejected
 
 NAMES = [ONE, TWO, THREE]

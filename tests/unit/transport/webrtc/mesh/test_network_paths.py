@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from wraft.transport.webrtc import NetworkPath
-from wraft.transport.webrtc.ice import path_of
+from wraft.transport.webrtc._ice import path_of
 
 CHROMIUM = {
     "T01": {"id": "T01", "type": "transport", "selectedCandidatePairId": "CPx", "bytesSent": 9},

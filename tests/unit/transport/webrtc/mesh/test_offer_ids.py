@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.mesh.negotiation import EarlyCandidates, OffersSeen
-from wraft.transport.webrtc.signalling.signals import Candidate
+from wraft.transport.webrtc._mesh.negotiation import EarlyCandidates, OffersSeen
+from wraft.transport.webrtc._signalling.signals import Candidate
 
 
 @pytest.mark.parametrize("offer", ["x", "-", "a-b", "a-", "-1", "a-²", "a-" + "9" * 30, "é-٣"])

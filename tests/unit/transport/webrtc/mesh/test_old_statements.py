@@ -21,7 +21,7 @@ from tests.unit.transport.webrtc.simulated_member import (
     check_messages,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.core.journal.startup import MAX_NONCES
+from wraft.core._journal.startup import MAX_NONCES
 from wraft.transport.webrtc import IntroducerState
 
 NAMES = ONE, TWO, THREE

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from wraft.transport.common import LossReason
-from wraft.transport.webrtc.mesh.negotiation import (
+from wraft.transport.webrtc._mesh.negotiation import (
     FIRST_DELAY,
     MAX_DELAY,
     RESET_BACKOFF_AFTER,
@@ -19,7 +19,7 @@ from wraft.transport.webrtc.mesh.negotiation import (
     Stage,
     TakeCandidate,
 )
-from wraft.transport.webrtc.signalling.signals import Answer, Candidate, Check, Offer
+from wraft.transport.webrtc._signalling.signals import Answer, Candidate, Check, Offer
 
 
 def make(*, is_offerer: bool) -> PeerNegotiation:

@@ -1,6 +1,6 @@
 """Limits on reports about faults."""
 
-from wraft.transport.webrtc.mesh.mesh import ReportLimiter
+from wraft.transport.webrtc._mesh.mesh import ReportLimiter
 
 
 def test_a_sender_is_reported_once_a_minute() -> None:

@@ -2,7 +2,7 @@
 
 from unittest.mock import sentinel
 
-from wraft.transport.webrtc.mesh.mesh import Roster
+from wraft.transport.webrtc._mesh.mesh import Roster
 
 FIRST, SECOND = sentinel.first, sentinel.second
 

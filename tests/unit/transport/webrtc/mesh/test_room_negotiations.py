@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from tests.unit.transport.webrtc.simulated_member import ONE, TWO
-from wraft.transport.webrtc.mesh.negotiation import (
+from wraft.transport.webrtc._mesh.negotiation import (
     Action,
     Ignored,
     MakeOffer,
@@ -13,11 +13,7 @@ from wraft.transport.webrtc.mesh.negotiation import (
     SendBody,
     Stage,
 )
-from wraft.transport.webrtc.signalling.signals import (
-    Answer,
-    Check,
-    Wanted,
-)
+from wraft.transport.webrtc._signalling.signals import Answer, Check, Wanted
 
 
 def make(member: str) -> Negotiator:

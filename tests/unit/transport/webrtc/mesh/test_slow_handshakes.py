@@ -11,7 +11,7 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import ConnectionFailed
-from wraft.transport.webrtc.mesh.negotiation import CONNECT_TIMEOUT
+from wraft.transport.webrtc._mesh.negotiation import CONNECT_TIMEOUT
 
 TIMEOUT = CONNECT_TIMEOUT
 

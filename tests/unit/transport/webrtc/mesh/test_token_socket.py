@@ -2,8 +2,8 @@ import asyncio
 
 import pytest
 
-from wraft.transport.webrtc.signalling.frames import SocketOwner
-from wraft.transport.webrtc.transport import TokenSocket
+from wraft.transport.webrtc._signalling.frames import SocketOwner
+from wraft.transport.webrtc._transport import TokenSocket
 
 
 class Opened:

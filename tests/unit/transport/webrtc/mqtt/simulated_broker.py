@@ -10,8 +10,8 @@ from tests.unit.transport.common.virtual_clock import VirtualClock
 from tests.unit.transport.webrtc.simulated_introducer import Process
 from tests.unit.transport.webrtc.simulated_member import KEY, SimulatedMember
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish, RoomKeys
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._mqtt.room import Action, BrokerRoom, Publish, RoomKeys
+from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 KEYS = RoomKeys(KEY)
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.transport.webrtc.mqtt.room import Message, decode, encode
+from wraft.transport.webrtc._mqtt.room import Message, decode, encode
 
 
 @pytest.mark.parametrize("size,length", [(0, 1024), (800, 1024), (1000, 2048), (3000, 4096)])

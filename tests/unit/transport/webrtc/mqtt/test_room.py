@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.mqtt.room import (
+from wraft.transport.webrtc._mqtt.room import (
     Action,
     BrokerRoom,
     Message,

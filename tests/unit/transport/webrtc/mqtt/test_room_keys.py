@@ -1,6 +1,6 @@
 """The topics and the key of a room. docs/reference/mqtt.md has the same example."""
 
-from wraft.transport.webrtc.mqtt.room import RoomKeys
+from wraft.transport.webrtc._mqtt.room import RoomKeys
 
 KEY = "00112233445566778899aabbccddeeff"
 ROOM = "69ad283c468244843132d9c640e12eca"

@@ -9,8 +9,8 @@ import aioice.stun
 import pytest
 
 from tests.waiting import eventually
-from wraft.transport.webrtc.native import corrections
-from wraft.transport.webrtc.native.corrections import IceChecks
+from wraft.transport.webrtc._native import corrections
+from wraft.transport.webrtc._native.corrections import IceChecks
 
 pytestmark = pytest.mark.real_clock
 

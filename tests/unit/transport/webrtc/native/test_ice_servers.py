@@ -4,7 +4,7 @@ import pytest
 from aiortc import RTCIceServer
 
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.native.connection import select_ice_servers
+from wraft.transport.webrtc._native.connection import select_ice_servers
 
 
 def test_one_server_of_each_kind_is_selected_with_its_credentials() -> None:

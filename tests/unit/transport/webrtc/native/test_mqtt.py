@@ -13,10 +13,10 @@ import pytest
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
-from wraft.transport.common.cipher import seal, unseal
-from wraft.transport.common.native import NativeCipher
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.native.mqtt import NativePlatform
+from wraft.transport.common.unstable.cipher import seal, unseal
+from wraft.transport.common.unstable.native import NativeCipher
+from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc._native.mqtt import NativePlatform
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -11,7 +11,7 @@ from aiortc import RTCConfiguration, RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
 from aiortc.rtcsctptransport import SCTP_TSN_MODULO, RTCSctpTransport, SackChunk
 
-from wraft.transport.webrtc.native.corrections import MAX_IN_FLIGHT, CorrectedAssociation
+from wraft.transport.webrtc._native.corrections import MAX_IN_FLIGHT, CorrectedAssociation
 
 
 class End:

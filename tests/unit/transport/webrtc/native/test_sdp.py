@@ -2,8 +2,8 @@
 
 import pytest
 
-from wraft.transport.webrtc.native.connection import clean_description, read_candidate
-from wraft.transport.webrtc.signalling.signals import Candidate
+from wraft.transport.webrtc._native.connection import clean_description, read_candidate
+from wraft.transport.webrtc._signalling.signals import Candidate
 
 HEAD = ["v=0", "o=- 1 2 IN IP4 127.0.0.1", "s=-", "t=0 0"]
 SECTION = ["m=application 9 UDP/DTLS/SCTP webrtc-datachannel", "a=mid:0"]

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.native import NativeTransport
 
 URL, KEY = "ws://127.0.0.1:9/v1", "0" * 32
 
@@ -63,7 +63,7 @@ async def test_it_can_be_started_only_once() -> None:
 
 @pytest.mark.parametrize("missing", ["aiortc", "websockets"])
 def test_without_the_extra_the_error_says_what_to_install(missing: str) -> None:
-    module = "wraft.transport.webrtc.native.transport"
+    module = "wraft.transport.webrtc.native"
     code = f"import sys; sys.modules[{missing!r}] = None; import {module}"
     result = subprocess.run(
         [sys.executable, "-c", code], capture_output=True, text=True, check=False

@@ -6,8 +6,8 @@ from random import Random
 import msgspec
 
 from wraft.transport.webrtc import IntroducerStatus
-from wraft.transport.webrtc.signalling.client import IntroducerClient
-from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc._signalling.client import IntroducerClient
+from wraft.transport.webrtc._signalling.frames import SocketOwner
 
 ADDRESS = "ws://introducer.example"
 OPEN, CLOSE = "open", "close"

@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.signalling.signals import (
+from wraft.transport.webrtc._signalling.signals import (
     Answer,
     Authenticator,
     Body,

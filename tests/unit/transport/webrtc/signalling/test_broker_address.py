@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.signalling import parse_broker_address
+from wraft.transport.webrtc._signalling.addresses import parse_broker_address
 
 
 @pytest.mark.parametrize(

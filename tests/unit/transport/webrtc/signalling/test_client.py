@@ -21,7 +21,7 @@ from wraft.transport.webrtc import (
     IntroducerState,
     SignalIgnored,
 )
-from wraft.transport.webrtc.signalling.client import (
+from wraft.transport.webrtc._signalling.client import (
     FIRST_DELAY,
     JOIN_TIMEOUT,
     LOST_DELAY,

@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from wraft.transport.webrtc.signalling import (
+from wraft.transport.webrtc._signalling.addresses import (
     is_introducer_address,
     public_address,
+    room_hash,
 )
-from wraft.transport.webrtc.signalling.addresses import room_hash
 
 ROOM = "0123456789abcdef" * 4
 

@@ -4,7 +4,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.signalling.signals import Body, Candidate, Wanted, read_body, write_body
+from wraft.transport.webrtc._signalling.signals import (
+    Body,
+    Candidate,
+    Wanted,
+    read_body,
+    write_body,
+)
 
 
 @pytest.mark.parametrize(

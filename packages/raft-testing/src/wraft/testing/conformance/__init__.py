@@ -6,9 +6,9 @@ plugin to run the tests. Tests whose hooks are not defined are skipped with a me
 This package may import the interfaces, and ``state_machine``.
 """
 
-from wraft.testing.conformance.state import StateConformance
-from wraft.testing.conformance.storage import LossyStorageConformance, StorageConformance
-from wraft.testing.conformance.transport import TransportConformance
+from wraft.testing.conformance._state import StateConformance
+from wraft.testing.conformance._storage import LossyStorageConformance, StorageConformance
+from wraft.testing.conformance._transport import TransportConformance
 
 __all__ = [
     "LossyStorageConformance",

@@ -9,8 +9,8 @@ Record the operations, choose a ``Model`` of the data, and ``check``:
     assert verdict.result is Result.LINEARIZABLE, verdict
 """
 
-from wraft.testing.linearizability.checker import Result, Verdict, check
-from wraft.testing.linearizability.models import (
+from wraft.testing.linearizability._checker import Result, Verdict, check
+from wraft.testing.linearizability._models import (
     CompareAndSet,
     CounterModel,
     Delete,
@@ -21,7 +21,7 @@ from wraft.testing.linearizability.models import (
     SequentialModel,
     StateModel,
 )
-from wraft.testing.linearizability.operations import UNKNOWN, Operation, Recorder, Unknown
+from wraft.testing.linearizability._operations import UNKNOWN, Operation, Recorder, Unknown
 
 __all__ = [
     "UNKNOWN",

@@ -18,6 +18,6 @@ may import the simulator's ``offline_storage`` and all of ``wraft.core`` except 
 ``driver``.
 """
 
-from wraft.testing.scripts.commands import COMMANDS, ScriptFailed, check, run
+from wraft.testing.scripts._commands import COMMANDS, ScriptFailed, check, run
 
 __all__ = ["COMMANDS", "ScriptFailed", "check", "run"]

@@ -4,8 +4,8 @@
 record of a journal kept elsewhere. `find_member`, `clusters`, `usage` and `clear` manage the data.
 """
 
-from wraft.storage.indexeddb.browser import Browser, storage_error, this_browser
-from wraft.storage.indexeddb.journal import (
+from wraft.storage.indexeddb._browser import Browser, storage_error, this_browser
+from wraft.storage.indexeddb._journal import (
     BACKUP,
     JOURNAL,
     SYNCED,
@@ -16,13 +16,13 @@ from wraft.storage.indexeddb.journal import (
     only_member,
     synced_name,
 )
-from wraft.storage.indexeddb.storage import (
+from wraft.storage.indexeddb._storage import (
     IndexedDbStorage,
     SyncedData,
     SyncedRecordStore,
     call_each,
 )
-from wraft.storage.indexeddb.stored_clusters import clear, clusters, find_member, usage
+from wraft.storage.indexeddb._stored_clusters import clear, clusters, find_member, usage
 
 __all__ = [
     "BACKUP",

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable, Generator
 from types import SimpleNamespace
 from typing import Any
 
-from wraft.storage.indexeddb.browser import Browser
+from wraft.storage.indexeddb._browser import Browser
 
 
 class FakePage:

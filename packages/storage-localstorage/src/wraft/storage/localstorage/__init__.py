@@ -4,9 +4,9 @@
 """
 
 from wraft.storage.indexeddb import cluster_prefix, journal_prefix
-from wraft.storage.localstorage.area import QUOTA, Area, keys_under, local_area
-from wraft.storage.localstorage.storage import LocalStorage
-from wraft.storage.localstorage.stored_clusters import (
+from wraft.storage.localstorage._area import QUOTA, Area, keys_under, local_area
+from wraft.storage.localstorage._storage import LocalStorage
+from wraft.storage.localstorage._stored_clusters import (
     MemberLock,
     clear,
     clusters,

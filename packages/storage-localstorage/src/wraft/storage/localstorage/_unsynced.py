@@ -17,10 +17,11 @@ import secrets
 from collections.abc import Callable
 from typing import Any, Final
 
-from wraft.core import StorageError, StorageFull
+from wraft.core import StorageError
+from wraft.core.errors import StorageFull
 from wraft.storage.indexeddb import storage_error
-from wraft.storage.localstorage.area import QUOTA, Area
-from wraft.storage.localstorage.journal import (
+from wraft.storage.localstorage._area import QUOTA, Area
+from wraft.storage.localstorage._journal import (
     CHECKPOINT,
     DIGITS,
     FORMAT,
@@ -36,7 +37,7 @@ from wraft.storage.localstorage.journal import (
     record_name,
     stopped_owner,
 )
-from wraft.storage.localstorage.stored_clusters import units_of_others
+from wraft.storage.localstorage._stored_clusters import units_of_others
 
 Done = Callable[[Exception | None], None]
 

@@ -5,7 +5,7 @@
 from collections.abc import Callable
 
 from wraft.storage.indexeddb.fake import FakeJsError
-from wraft.storage.localstorage.area import QUOTA, code_units
+from wraft.storage.localstorage._area import QUOTA, code_units
 
 
 class Missing:

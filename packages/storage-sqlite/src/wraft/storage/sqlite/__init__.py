@@ -1,7 +1,5 @@
-"""A member's journal in one SQLite file: `SqliteStorage`. The rest is for sibling packages."""
+"""A member's journal in one SQLite file: `SqliteStorage`."""
 
-from wraft.storage.sqlite.database import check_log, inode
-from wraft.storage.sqlite.journal import DamageFound, sync_directory
-from wraft.storage.sqlite.storage import SqliteStorage
+from wraft.storage.sqlite._storage import SqliteStorage
 
-__all__ = ["DamageFound", "SqliteStorage", "check_log", "inode", "sync_directory"]
+__all__ = ["SqliteStorage"]

@@ -1,15 +1,19 @@
-"""Code shared by all transports.
+"""What all transports share: cluster keys, member ids, events and settings.
 
-To use a transport, you need only the names below and the `cluster_key` module.
-
-The other modules are building blocks for new transports. `peer_protocol` turns any ordered,
-reliable channel into a connection between two members, and `fencing` stops the older of two
-incarnations of a member.
+The building blocks of WRaft's own transports are in `unstable`.
 """
 
-from wraft.transport.common.combined import CombinedTransport, PartTransport
-from wraft.transport.common.dialing import retry_delay
-from wraft.transport.common.events import (
+from wraft.transport.common.unstable.cluster_key import (
+    Durability,
+    InvalidInvitationError,
+    Kind,
+    ViewKey,
+    cluster_name,
+    new_key,
+)
+from wraft.transport.common.unstable.combined import CombinedTransport
+from wraft.transport.common.unstable.decoding import JsonDecoder
+from wraft.transport.common.unstable.events import (
     AddressFailed,
     AddressReport,
     ConnectionFailed,
@@ -21,25 +25,29 @@ from wraft.transport.common.events import (
     PeerStats,
     SupersededBy,
 )
-from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name, new_member_id
-from wraft.transport.common.peer_protocol import ConnectionSettings
+from wraft.transport.common.unstable.member_id import is_member_name, new_member_id
+from wraft.transport.common.unstable.peer_protocol import ConnectionSettings
 
 __all__ = [
-    "NAME_DESCRIPTION",
     "AddressFailed",
     "AddressReport",
     "CombinedTransport",
     "ConnectionFailed",
     "ConnectionSettings",
+    "Durability",
+    "InvalidInvitationError",
+    "JsonDecoder",
+    "Kind",
     "LossReason",
     "OlderIncarnationSeen",
-    "PartTransport",
     "PeerConnected",
     "PeerLost",
     "PeerState",
     "PeerStats",
     "SupersededBy",
+    "ViewKey",
+    "cluster_name",
     "is_member_name",
+    "new_key",
     "new_member_id",
-    "retry_delay",
 ]

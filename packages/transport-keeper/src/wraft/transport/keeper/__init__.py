@@ -3,16 +3,17 @@
 A process uses `native.NativeKeeperTransport`, and a page `browser.BrowserKeeperTransport`.
 """
 
-from wraft.transport.keeper.connection import (
+from wraft.transport.keeper._connection import (
     KeeperChanged,
     KeeperEvent,
     KeeperInfo,
     Token,
     is_keeper_address,
 )
-from wraft.transport.keeper.following import SourceStatus, follow
-from wraft.transport.keeper.sealing import view_key_of
-from wraft.transport.keeper.transport import KeeperTransport, OtherCopy
+from wraft.transport.keeper._following import SourceStatus, follow
+from wraft.transport.keeper._platform import Unsupported
+from wraft.transport.keeper._sealing import view_key_of
+from wraft.transport.keeper._transport import KeeperTransport, OtherCopy
 
 __all__ = [
     "KeeperChanged",
@@ -22,6 +23,7 @@ __all__ = [
     "OtherCopy",
     "SourceStatus",
     "Token",
+    "Unsupported",
     "follow",
     "is_keeper_address",
     "view_key_of",

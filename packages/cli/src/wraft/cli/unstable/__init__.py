@@ -1,0 +1,1 @@
+"""Unstable: what WRaft's other packages need from this one. It may change in any release."""

@@ -1,0 +1,456 @@
+"""The introducer's rules: rooms, their members, and who may send what. No I/O and no clock.
+
+The server reports what happens to a WebSocket to the `on_...` methods of `Introducer`. They return
+the connections that have something to do: frames to send, and then perhaps a close.
+
+Two rules hold whatever a client sends:
+
+- A member communicates only with members of its own room, and cannot forge a sender.
+- An error of a client ends only its own connection. The others learn that it left.
+
+Each connection, client address and room has limits of its own, so that none slows down all others.
+"""
+
+from collections import deque
+from collections.abc import Callable, Sequence
+
+from msgspec import Struct
+
+from wraft.introducer._connection import ClientSocket, Connections, RoomMembers, Service
+from wraft.introducer._frames import (
+    GOING_AWAY,
+    LEFT,
+    UNANSWERED,
+    Closing,
+    Code,
+    FullWelcome,
+    Join,
+    LeftReason,
+    Ping,
+    RejectionError,
+    Signal,
+    WelcomeLimits,
+    decode,
+    encode,
+)
+from wraft.introducer._limits import (
+    AddressLimits,
+    AddressUse,
+    Limits,
+    TokenBucket,
+    shared_bucket,
+    token_cost,
+)
+from wraft.introducer._metrics import Counts, Metrics
+from wraft.transport.common.unstable.signalling import (
+    PROTOCOL,
+    IceServer,
+    Joined,
+    Left,
+    NewIceServers,
+    Pong,
+    RelayedSignal,
+    Welcome,
+)
+
+_REPLACED = "This member has reconnected, so this older connection was closed."
+
+
+class _Departure(Struct, frozen=True):
+    room: str
+    member: str
+    reason: LeftReason
+
+
+def _no_servers(_member: str) -> Sequence[IceServer]:
+    return ()
+
+
+class Introducer:
+    """All rooms and connections of an introducer.
+
+    :param ice_servers: returns the ICE servers for a member
+    """
+
+    def __init__(
+        self,
+        limits: Limits,
+        ice_servers: Callable[[str], Sequence[IceServer]] = _no_servers,
+    ) -> None:
+        self._limits = limits
+        self._service = Service(limits)
+        self._ice_servers = ice_servers
+        self.metrics = Metrics()
+        self._addresses = AddressLimits(limits)
+        self._rooms: dict[str, RoomMembers] = {}
+        self._connections = Connections()
+        self._last_number = 0
+        self._stopped = False
+        # A dict serves as an ordered set, so that the same inputs have the same results.
+        self._ready: dict[ClientSocket, None] = {}
+        # Reporting a departure can overflow the queue of another member, which then departs, too.
+        # A queue avoids a recursion that is as deep as the room has members.
+        self._departures: deque[_Departure] = deque()
+
+    def counts(self) -> Counts:
+        """Return the current number of rooms, members and connections."""
+        return Counts(
+            rooms=len(self._rooms),
+            members=sum(map(len, self._rooms.values())),
+            connections=len(self._connections),
+        )
+
+    # ------------------------------------------------------------------------ reports of the server
+
+    def may_connect(self, address: str | None, now: float) -> bool:
+        """Count an HTTP request. Returns False if its address has exceeded the rate limit.
+
+        :param address: see `ClientAddresses.find`; None has no limits
+        :param now: seconds of any monotonic clock
+        """
+        return address is None or self._addresses.find(address, now).attempts.take(1, now)
+
+    def on_opened(
+        self,
+        now: float,
+        address: str | None = None,
+        refusal: RejectionError | None = None,
+        service: Service | None = None,
+    ) -> tuple[ClientSocket, tuple[ClientSocket, ...]]:
+        """Make the connection of a WebSocket that opened. Call `on_closed` when it has closed.
+
+        :param refusal: why the client may not use the introducer
+        :param service: if the connection is not for signals. It counts towards the same limits
+        """
+        self._last_number += 1
+        self.metrics.opened += 1
+        connection = ClientSocket(
+            service or self._service, now, self._last_number, self._connections.waiting
+        )
+        if self._stopped:
+            self._end(connection, GOING_AWAY, "lost")
+            return connection, self._take_ready()
+        use = None if address is None else self._addresses.find(address, now)
+        try:
+            if refusal is not None:
+                raise refusal
+            if len(self._connections) >= self._limits.connections:
+                self._make_room(use)
+            check_connections(self._limits, len(self._connections), use)
+        except RejectionError as error:
+            self._refuse(connection, error)
+        else:
+            self._connections.add(connection, use)
+        return connection, self._take_ready()
+
+    def on_frame(
+        self, connection: ClientSocket, data: str | bytes, now: float
+    ) -> tuple[ClientSocket, ...]:
+        """Handle a text frame (str) or a binary frame (bytes)."""
+        if connection.closing is None:
+            try:
+                self._handle(connection, data, now)
+            except RejectionError as refusal:
+                self._refuse(connection, refusal)
+        return self._take_ready()
+
+    def on_other_frame(self, connection: ClientSocket, now: float) -> tuple[ClientSocket, ...]:
+        """Count a ping, or a fragment of a frame: the server handles each one, too."""
+        if connection.closing is None:
+            try:
+                check_frame(self._limits, 0, connection.bucket, connection.address_use, now)
+            except RejectionError as refusal:
+                self._refuse(connection, refusal)
+        return self._take_ready()
+
+    def on_keeper_frame(self, connection: ClientSocket, frame: bytes) -> tuple[ClientSocket, ...]:
+        """Queue a frame of the keeper."""
+        if connection.closing is None:
+            self._send(connection, frame)
+        return self._take_ready()
+
+    def on_join_timeout(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
+        """Reject a client that has not joined a room within `Limits.join_seconds`."""
+        if connection.closing is None and connection.room is None:
+            self._refuse(
+                connection,
+                RejectionError(
+                    Code.NOT_JOINED,
+                    f"No join frame arrived within {self._limits.join_seconds:g} seconds.",
+                ),
+            )
+        return self._take_ready()
+
+    def on_pong_timeout(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
+        """Close a connection that has not answered a ping within `Limits.pong_seconds`."""
+        if connection.closing is None:
+            self._end(connection, UNANSWERED, "lost")
+        return self._take_ready()
+
+    def on_credentials_due(self) -> tuple[ClientSocket, ...]:
+        """Send new ICE servers to all members: the old credentials expire soon."""
+        members = [item for room in self._rooms.values() for item in room.items()]
+        for member, connection in members:
+            if connection.closing is None:
+                self._send(connection, encode(NewIceServers(list(self._ice_servers(member)))))
+        return self._take_ready()
+
+    def on_closed(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
+        """Remove the connection of a WebSocket that has closed. Idempotent."""
+        self._connections.remove(connection)
+        self._depart(connection, "lost")
+        connection.clear()
+        return self._take_ready()
+
+    def on_stop(self) -> tuple[ClientSocket, ...]:
+        """Close all connections, and all that open later, without reporting who leaves."""
+        self._stopped = True
+        self._rooms.clear()
+        for connection in self._connections:
+            connection.room = connection.member = None
+            if connection.closing is None:
+                connection.close(GOING_AWAY)
+                self._ready[connection] = None
+        return self._take_ready()
+
+    # ------------------------------------------------------------------------------ clients' frames
+
+    def _handle(self, connection: ClientSocket, data: str | bytes, now: float) -> None:
+        if isinstance(data, bytes):
+            raise RejectionError(
+                Code.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
+            )
+        encoded = data.encode("utf-8", "surrogatepass")
+        check_frame(self._limits, len(encoded), connection.bucket, connection.address_use, now)
+        frame = decode(encoded)
+        if isinstance(frame, Join):
+            self._on_join(connection, frame, now)
+        elif connection.room is None or connection.member is None:
+            raise RejectionError(Code.NOT_JOINED, "The first frame must be a join.")
+        elif isinstance(frame, Signal):
+            room = self._rooms[connection.room]
+            check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
+            self._on_signal(room, connection.member, frame)
+        elif isinstance(frame, Ping):
+            self._send(connection, encode(Pong()))
+        else:
+            self._end(connection, LEFT, "left")
+
+    def _on_join(self, connection: ClientSocket, join: Join, now: float) -> None:
+        if connection.room is not None:
+            raise RejectionError(
+                Code.ALREADY_JOINED,
+                "This connection has already joined a room. Each room and member needs its own"
+                " connection.",
+            )
+        room = self._rooms.get(join.room) or RoomMembers(shared_bucket(self._limits.room_rate, now))
+        present = room.get(join.member)
+        if present is None:
+            check_members(self._limits, len(room), len(self._rooms))
+        # The others are notified that the member joins, and later that it leaves.
+        check_room_rate(self._limits, 2 * len(room), room.bucket, now)
+        if present is not None:
+            self._replace(present, connection)
+        self._rooms[join.room] = room
+        others = dict(room)
+        self.metrics.joins += 1
+        room[join.member] = connection
+        connection.room, connection.member = join.room, join.member
+        self._send(connection, encode(self._welcome(join.member, tuple(others))))
+        joined = encode(Joined(join.member))
+        for other in others.values():
+            self._send(other, joined)
+
+    def _replace(self, old: ClientSocket, new: ClientSocket) -> None:
+        """Replace the connection of a member that joins again.
+
+        Member ids are not authenticated. If a stranger used the id, the real member simply rejoins.
+
+        :raises RejectionError: `replaced` if it joins on an older connection
+        """
+        if new.number < old.number:
+            # The client has given up this connection, but its join was delayed.
+            raise RejectionError(Code.REPLACED, _REPLACED)
+        self._refuse(old, RejectionError(Code.REPLACED, _REPLACED), reason="replaced")
+        self._report_departures()  # before `joined`, so that the others never see the member twice
+
+    def _welcome(self, member: str, members: tuple[str, ...]) -> Welcome:
+        limits = WelcomeLimits(
+            message_bytes=self._limits.message_bytes,
+            room_members=self._limits.room_members,
+            rate=self._limits.rate,
+            burst=self._limits.burst,
+        )
+        return FullWelcome(
+            list(members),
+            list(self._ice_servers(member)),
+            protocol=PROTOCOL,
+            member=member,
+            limits=limits,
+        )
+
+    def _on_signal(self, room: RoomMembers, sender: str, signal: Signal) -> None:
+        receiver = room.get(signal.to)
+        if receiver is None or signal.to == sender:
+            raise RejectionError(
+                Code.UNKNOWN_PEER, f"There is no other member {signal.to} in this room."
+            )
+        frame = encode(RelayedSignal(sender, signal.body))
+        self.metrics.signals += 1
+        self.metrics.signal_bytes += len(frame)
+        self._send(receiver, frame)
+
+    def _make_room(self, use: AddressUse | None) -> None:
+        """Evict a connection of the address with the most, if this address has clearly fewer."""
+        excess = self._connections.find_excess(use)
+        if excess is not None:
+            self._connections.remove(excess)
+            self._refuse(excess, too_many_of_address(self._limits))
+
+    # ------------------------------------------------------------------------ frames to the clients
+
+    def _send(self, connection: ClientSocket, frame: bytes) -> None:
+        """Queue a frame, or close the connection if its queue is full."""
+        self._ready[connection] = None
+        if not connection.put(frame):
+            self._refuse(
+                connection,
+                RejectionError(
+                    Code.SLOW_READER, "The send queue is full because the client reads too slowly."
+                ),
+            )
+
+    def _refuse(
+        self, connection: ClientSocket, refusal: RejectionError, reason: LeftReason = "lost"
+    ) -> None:
+        """Send a rejection, and close the connection if it is fatal."""
+        self.metrics.count_refusal(refusal.code)
+        closing = refusal.closing
+        frame = connection.service.encode_refusal(refusal)
+        if closing is None:
+            self._send(connection, frame)
+        else:
+            self._end(connection, closing, reason, frame)
+
+    def _end(
+        self,
+        connection: ClientSocket,
+        closing: Closing,
+        reason: LeftReason,
+        last_frame: bytes | None = None,
+    ) -> None:
+        connection.close(closing, last_frame)
+        self._ready[connection] = None
+        self._depart(connection, reason)
+
+    def _depart(self, connection: ClientSocket, reason: LeftReason) -> None:
+        """Remove a connection from its room, and the room if it is empty then."""
+        name, member = connection.room, connection.member
+        connection.room = connection.member = None
+        if name is None or member is None:
+            return
+        room = self._rooms[name]
+        del room[member]
+        if not room:
+            del self._rooms[name]
+        self._departures.append(_Departure(name, member, reason))
+
+    def _report_departures(self) -> None:
+        while self._departures:
+            departure = self._departures.popleft()
+            left = encode(Left(departure.member, departure.reason))
+            for other in tuple(self._rooms.get(departure.room, {}).values()):
+                self._send(other, left)
+
+    def _take_ready(self) -> tuple[ClientSocket, ...]:
+        """Report departures, and return the connections that have something to do."""
+        if self._departures:
+            self._report_departures()
+        ready = tuple(self._ready)
+        self._ready.clear()
+        return ready
+
+
+# --- refusing what exceeds a limit ---------------------------------------------------------------
+
+
+def check_connections(limits: Limits, connections: int, use: AddressUse | None) -> None:
+    """Check that one more connection is allowed, both in total and for its address.
+
+    :raises RejectionError: `too_many_connections`
+    """
+    if connections >= limits.connections:
+        raise RejectionError(
+            Code.TOO_MANY_CONNECTIONS,
+            f"The introducer has reached its limit of {limits.connections} connections. Try again"
+            " in a minute.",
+        )
+    if use is not None and use.connections >= limits.address_connections:
+        raise RejectionError(
+            Code.TOO_MANY_CONNECTIONS,
+            f"Your network has reached its limit of {limits.address_connections} connections to"
+            " the introducer. Close other windows, or try again in a minute.",
+        )
+
+
+def too_many_of_address(limits: Limits) -> RejectionError:
+    """Return why a connection must make room for one of another address."""
+    return RejectionError(
+        Code.TOO_MANY_CONNECTIONS,
+        f"The introducer has reached its limit of {limits.connections} connections, and your"
+        " network has most of them. Close other windows, or try again in a minute.",
+    )
+
+
+def check_members(limits: Limits, members: int, rooms: int) -> None:
+    """Check that a room can take one more member, and that a new room is allowed.
+
+    :param members: 0 if the room is new
+    :raises RejectionError: `room_full` or `too_many_rooms`
+    """
+    if members >= limits.room_members:
+        raise RejectionError(
+            Code.ROOM_FULL,
+            f"The room has reached its limit of {limits.room_members} members. Close one of its"
+            " windows and try again, or start another cluster.",
+        )
+    if members == 0 and rooms >= limits.rooms:
+        raise RejectionError(
+            Code.TOO_MANY_ROOMS,
+            f"The introducer has reached its limit of {limits.rooms} rooms. Try again later, or"
+            " run your own introducer.",
+        )
+
+
+def check_frame(
+    limits: Limits, size: int, bucket: TokenBucket, use: AddressUse | None, now: float
+) -> None:
+    """Check the size of a frame, and take its cost from the buckets of its client and its address.
+
+    :raises RejectionError: `too_large` or `too_fast`
+    """
+    if size > limits.message_bytes:
+        raise RejectionError(
+            Code.TOO_LARGE,
+            f"The frame has {size} bytes, but at most {limits.message_bytes} are allowed.",
+        )
+    cost = token_cost(size)
+    if not bucket.take(cost, now):
+        raise _too_fast("The client", limits.rate)
+    if use is not None and not use.frames.take(cost, now):
+        raise _too_fast("All clients of this network together", limits.address_rate)
+
+
+def check_room_rate(limits: Limits, cost: int, bucket: TokenBucket, now: float) -> None:
+    """Take the cost of frames from the bucket of their room.
+
+    :raises RejectionError: `too_fast`
+    """
+    if not bucket.take(cost, now):
+        raise _too_fast("All members of this room together", limits.room_rate)
+
+
+def _too_fast(who: str, rate: float) -> RejectionError:
+    return RejectionError(
+        Code.TOO_FAST, f"{who} sent more than {rate:g} frames or KiB per second for too long."
+    )

@@ -1,0 +1,324 @@
+"""Starts and stops the server. `clients.py` handles the connections."""
+
+import asyncio
+import contextlib
+import http
+import json
+import socket
+import time
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Final, Self
+
+from msgspec import Struct
+from msgspec.structs import asdict
+from websockets.asyncio.server import Server as Listener
+from websockets.asyncio.server import ServerConnection
+from websockets.asyncio.server import serve as listen
+from websockets.http11 import Request, Response
+
+from wraft.introducer._client_address import THIS_MACHINE
+from wraft.introducer._clients import LIBRARY_LOGGER, Clients
+from wraft.introducer._handshake import (
+    HEALTH_PATH,
+    WEBSOCKET_PATH,
+    Handshake,
+    Site,
+    check_secret,
+    page,
+    parse_keeper_host,
+    parse_origin,
+)
+from wraft.introducer._ice_servers import IceServers
+from wraft.introducer._limits import Limits
+from wraft.introducer._metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
+from wraft.introducer._room_rules import Introducer
+from wraft.transport.common.unstable.signalling import IceServer
+
+if TYPE_CHECKING:
+    from wraft.keeper import KeeperServer
+
+
+_SEND_BUFFER_BYTES: Final = 32_768
+"""Enough for 160 KB/s to the other side of the world. With Linux's default of up to 4 MB per
+connection, a few hundred hostile clients could exhaust the kernel's socket memory."""
+_LOOPBACK: Final = ("127.0.0.1", "::1", "localhost")
+
+
+class Keeping(Struct, frozen=True, kw_only=True):
+    """The settings of the keeper. See `wraft.keeper.Limits` for its limits."""
+
+    location: str
+    """A folder for SQLite, or an address like `postgresql://...`."""
+    hosts: tuple[str, ...] = ()
+    """See `parse_keeper_host`. Without any, it serves only members on this machine."""
+    copy_bytes: int = 16_000_000
+    total_bytes: int = 10_000_000_000
+    address_copies: int = 200
+    days: int = 365
+    room_viewers: int = 1000
+
+
+class Settings(Struct, frozen=True, kw_only=True):
+    """All settings of an introducer except its listening address. See `serve`."""
+
+    limits: Limits = Limits()
+    ice_servers: IceServers = IceServers()
+    origins: frozenset[str] | None = None
+    """In the form of browsers: see `parse_origin`."""
+    trusted_proxies: tuple[str, ...] = THIS_MACHINE
+    token_secret: str = ""
+    metrics_address: tuple[str, int] | None = None
+    log_clients: bool = False
+    keeping: Keeping | None = None
+    site: Site | None = None
+
+    def __repr__(self) -> str:
+        # Without the secret, which must not get into a log.
+        return f"Settings(limits={self.limits}, ice_servers={self.ice_servers})"
+
+
+class MetricsAddressError(OSError):
+    """The introducer cannot listen at `Settings.metrics_address`."""
+
+
+class KeeperError(Exception):
+    """The keeper cannot start. The message says what to do."""
+
+
+def make_keeper(
+    settings: Settings, handshake: Handshake, is_own_host: Callable[[str], bool]
+) -> "contextlib.AbstractAsyncContextManager[KeeperServer] | None":
+    """Return a context manager that runs the keeper, if any. It may raise `KeeperError`."""
+    keeping = settings.keeping
+    if keeping is None:
+        return None
+
+    @contextlib.asynccontextmanager
+    async def run() -> "AsyncIterator[KeeperServer]":
+        try:
+            import wraft.keeper as package  # noqa: PLC0415  an extra
+        except ImportError as error:
+            raise KeeperError(
+                "--keep needs the package wraft-keeper. In the WRaft directory, run:"
+                ' pip install -c wraft-packages.txt "wraft[keeper]"'
+            ) from error
+        limits = package.Limits(
+            copy_bytes=keeping.copy_bytes,
+            total_bytes=keeping.total_bytes,
+            address_copies=keeping.address_copies,
+            days=keeping.days,
+            room_viewers=keeping.room_viewers,
+            rooms=settings.limits.rooms,
+            room_members=settings.limits.room_members,
+        )
+        try:
+            async with package.KeeperServer(
+                keeping.location, limits, is_own_host=is_own_host, check_token=handshake.check_token
+            ) as keeper:
+                yield keeper
+        except package.DatabaseError as error:
+            raise KeeperError(f"the keeper cannot open its database: {error}") from error
+
+    return run()
+
+
+class Server:
+    """An introducer, as returned by `serve`. Use it once, as an async context manager."""
+
+    def __init__(self, address: tuple[str | None, int], settings: Settings) -> None:
+        self._address = address
+        self._settings = settings
+        self._renewal: asyncio.TimerHandle | None = None
+        self._introducer = Introducer(settings.limits, self._ice_servers_for)
+        self._pages = {HEALTH_PATH: self._health_page, "/metrics": self._metrics_page}
+        # A proxy passes every path of a site on, so the metrics would be public.
+        hides_metrics = settings.metrics_address or settings.site
+        self._handshake = Handshake(
+            self._introducer,
+            {HEALTH_PATH: self._health_page} if hides_metrics else self._pages,
+            origins=settings.origins,
+            trusted_proxies=settings.trusted_proxies,
+            token_secret=settings.token_secret,
+            with_keeper=settings.keeping is not None,
+            site=settings.site,
+        )
+        self._clients: Clients
+        self._keeper: KeeperServer | None = None
+        self._exits = contextlib.AsyncExitStack()
+        self._listener: Listener | None = None
+
+    @property
+    def port(self) -> int:
+        """The TCP port. If `host` resolves to several addresses, this is the port of the first."""
+        return self._bound_address()[1]
+
+    @property
+    def url(self) -> str:
+        """The URL for clients on this machine. It uses the first address if `host` has several."""
+        host, port = self._bound_address()
+        host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host)  # noqa: S104  this binds nothing
+        return f"ws://{f'[{host}]' if ':' in host else host}:{port}{WEBSOCKET_PATH}"
+
+    def counts(self) -> Counts:
+        """Return the current number of rooms, members and connections."""
+        return self._introducer.counts()
+
+    @property
+    def metrics(self) -> Metrics:
+        """Counters since the server started."""
+        metrics = self._introducer.metrics
+        if self._keeper is not None:
+            statistics = self._keeper.statistics()
+            metrics.keeper = {name: getattr(statistics, name) for name in KEEPER_METRICS}
+            metrics.keeper_refusals = statistics.refusals
+        return metrics
+
+    async def __aenter__(self) -> Self:
+        settings = self._settings
+        if settings.keeping and not settings.keeping.hosts and self._address[0] not in _LOOPBACK:
+            raise KeeperError(
+                "a keeper that other machines can reach must know its host name, or another"
+                " keeper could impersonate its members. Add --keep-host NAME for"
+                " wss://NAME/keeper/v1, or --keep-host NAME:PORT for a port other than 443"
+            )
+        async with contextlib.AsyncExitStack() as exits:
+            if keeper := make_keeper(settings, self._handshake, self._is_keeper_host):
+                self._keeper = await exits.enter_async_context(keeper)
+            if settings.metrics_address is not None:
+                await exits.enter_async_context(await self._serve_pages(*settings.metrics_address))
+            self._clients = Clients(
+                self._introducer,
+                self._handshake,
+                settings.limits,
+                keeper=self._keeper,
+                log_clients=settings.log_clients,
+            )
+            self._listener = await self._clients.listen(*self._address)
+            exits.push_async_callback(self._clients.stop, self._listener)
+            for listening in self._listener.sockets:  # Accepted sockets inherit the option.
+                listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)
+            self._renew_credentials_later()
+            self._exits = exits.pop_all()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        if self._renewal is not None:
+            self._renewal.cancel()
+        await self._exits.aclose()
+
+    def _is_keeper_host(self, host: str) -> bool:
+        if self._settings.keeping and self._settings.keeping.hosts:
+            return host in self._settings.keeping.hosts
+        name, _, port = host.rpartition(":")
+        is_local = name in _LOOPBACK or name.endswith(".localhost")
+        sockets = self._listener.sockets if self._listener else ()
+        return is_local and any(port == str(one.getsockname()[1]) for one in sockets)
+
+    def _bound_address(self) -> tuple[str, int]:
+        if self._listener is None or not self._listener.sockets:
+            raise RuntimeError("the introducer is not listening")
+        host, port = self._listener.sockets[0].getsockname()[:2]
+        return host, port
+
+    async def _serve_pages(self, host: str, port: int) -> Listener:
+        """Serve the status pages at an address of their own, which can be private."""
+
+        def answer(_: ServerConnection, request: Request) -> Response:
+            make = self._pages.get(request.path.partition("?")[0])
+            return make() if make else page("Not found.\n", http.HTTPStatus.NOT_FOUND)
+
+        never_called = ServerConnection.wait_closed  # No request gets a WebSocket.
+        try:
+            return await listen(
+                never_called, host, port, process_request=answer, logger=LIBRARY_LOGGER
+            )
+        except OSError as error:
+            raise MetricsAddressError(error.errno, error.strerror) from error
+
+    def _health_page(self) -> Response:
+        health = {"status": "ok", **asdict(self.counts())}
+        return page(json.dumps(health, separators=(",", ":")), content_type="application/json")
+
+    def _metrics_page(self) -> Response:
+        return page(prometheus_text(self.counts(), self.metrics), content_type=CONTENT_TYPE)
+
+    def _ice_servers_for(self, member: str) -> Sequence[IceServer]:
+        return self._settings.ice_servers.for_member(member, time.time())
+
+    def _renew_credentials_later(self) -> None:
+        seconds = self._settings.ice_servers.renew_every
+        if seconds is not None:
+            self._renewal = asyncio.get_running_loop().call_later(seconds, self._renew_credentials)
+
+    def _renew_credentials(self) -> None:
+        self._clients.flush(self._introducer.on_credentials_due())
+        self._renew_credentials_later()
+
+
+def serve(
+    host: str | None = "127.0.0.1",
+    port: int = 0,
+    *,
+    limits: Limits | None = None,
+    origins: Iterable[str] | None = None,
+    ice_servers: IceServers | None = None,
+    trusted_proxies: Sequence[str] = THIS_MACHINE,
+    token_secret: str = "",
+    metrics_address: tuple[str, int] | None = None,
+    log_clients: bool = False,
+    keep: str = "",
+    keep_hosts: Sequence[str] = (),
+    site: Site | None = None,
+) -> Server:
+    """Run an introducer: `async with introducer.serve() as server: ...`.
+
+    Leaving the block closes all connections with code 1001 and leaves no socket or task behind.
+    This takes up to `Limits.close_seconds` if a client does not respond.
+
+    :param host: the address or name to listen on; None for all addresses of this machine
+    :param port: the TCP port; 0 selects a free one, which `Server.port` returns
+    :param origins: the origins whose pages may connect, like "https://example.org"; None allows all
+    :param ice_servers: the STUN and TURN servers that members use; None for none
+    :param trusted_proxies: the reverse proxies whose `X-Forwarded-For` header is trusted, such as
+        "192.0.2.1" or "10.0.0.0/8"; by default this machine
+    :param token_secret: admit only clients whose token is signed with this secret; "" admits all
+    :param metrics_address: a separate host and port for `/metrics`; None serves it on `port`
+    :param log_clients: whether to log the addresses, member ids and rooms of clients
+    :param keep: also run a keeper, with its database in this directory; see `--keep`
+    :param keep_hosts: the host names at which members reach the keeper; see `--keep-host`
+    :param site: for `wraft web`; yields the HTTP response to a request for any other path
+    :raises TypeError: an argument has the wrong type.
+    :raises ValueError: the port is out of range, the secret is too short, or an origin, proxy or
+        host name is malformed.
+    :raises OSError: on entering the block, if the address cannot be bound.
+    :raises KeeperError: on entering the block, if the keeper cannot start.
+    """
+    for name, value, kind, expected in (
+        ("host", host, str | None, "a string or None"),
+        ("port", port, int, "a whole number"),
+        ("keep", keep, str, "the name of a folder"),
+        ("keep_hosts", keep_hosts, list | tuple, "a list"),
+        ("limits", limits, Limits | None, "a Limits"),
+        ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
+        ("trusted_proxies", trusted_proxies, list | tuple, "a list"),
+    ):
+        if not isinstance(value, kind):
+            raise TypeError(f"{name} is {value!r}, but must be {expected}")
+    if isinstance(origins, str):
+        raise TypeError(f"origins is {origins!r}, but must be a list: write [{origins!r}]")
+    if not 0 <= port <= 65_535:
+        raise ValueError(f"port is {port!r}, but must be from 0 to 65535")
+    check_secret(token_secret)
+    hosts = tuple(map(parse_keeper_host, keep_hosts))
+    settings = Settings(
+        limits=limits or Limits(),
+        ice_servers=ice_servers or IceServers(),
+        origins=None if origins is None else frozenset(map(parse_origin, origins)),
+        trusted_proxies=tuple(trusted_proxies),
+        token_secret=token_secret,
+        metrics_address=metrics_address,
+        log_clients=log_clients,
+        keeping=Keeping(location=keep, hosts=hosts) if keep else None,
+        site=site,
+    )
+    return Server((host, port), settings)

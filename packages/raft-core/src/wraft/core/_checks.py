@@ -1,0 +1,88 @@
+"""Argument validation for the public API, so that a bad value fails where it is passed."""
+
+from collections.abc import Collection
+from typing import Any
+
+from wraft.core._types import MAX_COUNT, MAX_NAME, MAX_REQUESTER
+from wraft.core.errors import InvalidConfig
+
+
+def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:
+    """:raises InvalidConfig: ``value`` is not a positive number or, with ``whole``, integer."""
+    is_number = isinstance(value, int if whole else int | float) and not isinstance(value, bool)
+    if is_number and whole and value > MAX_COUNT:  # It would not fit in a message.
+        raise InvalidConfig(f"{name} is {value!r}, but must be at most {MAX_COUNT}")
+    if is_number and (value > 0 or (may_be_zero and value == 0)):
+        return
+    kind = "a whole number" if whole else "a number"
+    least = "of 0 or more" if may_be_zero else "above 0"
+    raise InvalidConfig(f"{name} is {value!r}, but must be {kind} {least}")
+
+
+def check_type(name: str, value: object, expected: Any, description: str) -> None:
+    """:raises InvalidConfig: ``value`` is not an instance of ``expected``, a type or a union."""
+    if not isinstance(value, expected):
+        raise InvalidConfig(f"{name} is {value!r}, but must be {description}")
+
+
+def check_flag(name: str, value: object) -> None:
+    """:raises InvalidConfig: ``value`` is neither True nor False."""
+    check_type(name, value, bool, "True or False")
+
+
+def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
+    """:raises InvalidConfig: ``value`` lacks one of these methods, or is a class."""
+    missing = [method for method in methods if not callable(getattr(value, method, None))]
+    if missing or isinstance(value, type):
+        needed = ", ".join(methods)
+        raise InvalidConfig(f"{name} is {value!r}, but must be an object with {needed}")
+
+
+def check_optional(name: str, value: object, *protocols: type) -> None:
+    """:raises InvalidConfig: ``value`` has a part of a protocol, which would be ignored."""
+    for protocol in protocols:
+        methods = [method for method in vars(protocol) if not method.startswith("_")]
+        has_any = any(callable(getattr(value, method, None)) for method in methods)
+        if has_any and not isinstance(value, protocol):
+            raise InvalidConfig(
+                f"{name} is an incomplete {protocol.__name__}: define {' and '.join(methods)} "
+                "in its class, not through __getattr__"
+            )
+
+
+def check_node_id(value: object, name: str = "node_id") -> None:
+    """:raises InvalidConfig: ``value`` is not a non-empty UTF-8 string, or is too long."""
+    if isinstance(value, str) and len(value) > MAX_NAME:
+        raise InvalidConfig(f"{name} has {len(value)} characters, but the limit is {MAX_NAME}")
+    if isinstance(value, str) and value:
+        try:
+            value.encode()
+        except UnicodeEncodeError:
+            pass
+        else:
+            return
+    raise InvalidConfig(f"{name} is {value!r}, but must be a string that is not empty")
+
+
+def printable(text: str) -> str:
+    """Escape line breaks and other control characters."""
+    if text.isprintable():
+        return text
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+
+
+def requester(by: str) -> str:
+    """Escape and truncate the name of a requester, which may be untrusted input.
+
+    :raises InvalidConfig: it is not a string
+    """
+    check_type("by", by, str, "a string that names the requester")
+    return printable(by)[:MAX_REQUESTER]
+
+
+def check_names(name: str, values: object) -> None:
+    """:raises InvalidConfig: ``values`` is not a collection of strings (a bare string is not)."""
+    if isinstance(values, str | bytes) or not isinstance(values, Collection):
+        raise InvalidConfig(f"{name} is {values!r}, but must be a list of strings")
+    for value in values:
+        check_node_id(value, f"an item of {name}")

@@ -1,0 +1,33 @@
+"""Keeps the leadership intact while members apply a backlog of commands.
+
+Applying blocks the event loop, so a busy member takes no steps and receives nothing. Between two
+commands it still sends a heartbeat, or the reply to one, and the time during which it could not
+listen does not count against its peers or its storage. Neither message carries or acknowledges any
+entry. They leave in time only if the transport sends without the event loop's help.
+"""
+
+from wraft.core._consensus import replication
+from wraft.core._consensus.effects import Send
+from wraft.core._consensus.extensions import amnesia
+from wraft.core._consensus.progress import REPLICATE
+from wraft.core._consensus.state import RaftState
+from wraft.core._wire.messages import AppendReply
+
+
+def keep_alive(raft: RaftState, now: float) -> list[Send]:
+    """Return the messages to send, given that this member has been busy since ``raft.now``."""
+    blocked, raft.now = now - raft.now, now
+    raft.pending_writes.last_progress += blocked
+    if (leadership := raft.leadership) is not None:
+        for peer, progress in leadership.progress.items():
+            progress.last_heard += blocked
+            if progress.state is REPLICATE and progress.next_index > raft.log.base_index:
+                replication.send_empty(raft, leadership, (peer,), progress.next_index)
+    elif raft.leader is not None:
+        raft.leader_heard += blocked
+        raft.election_deadline += blocked
+        if not raft.pending_writes.writes_hard_state:  # A crash could still undo its term.
+            reply = AppendReply(raft.term, True, 0, 0, 0, 0, *amnesia.reply_fields(raft))
+            raft.send((raft.leader,), reply)
+    sends, raft.sends = raft.sends, []
+    return sends

@@ -1,0 +1,53 @@
+"""Detects voters that do not keep up, and so do not count towards fault tolerance.
+
+A voter *lags* if it lacks an entry that was committed ``Config.storage_timeout`` ago, or if it has
+not replied for longer than that. Only the leader can know this. It names these voters in each
+AppendEntries, so that all members report the same status. The algorithm does not depend on it.
+"""
+
+from wraft.core._consensus.state import Leadership, RaftState
+from wraft.core._types import NodeId
+from wraft.core._wire.messages import AppendEntries
+
+
+def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
+    """Record which voters the leader reports as lagging."""
+    raft.lagging.voters = message.lagging
+    raft.is_routine = False
+
+
+def on_term_start(raft: RaftState) -> None:
+    """Forget the heartbeats of an earlier term."""
+    raft.lagging.commits.clear()
+
+
+def on_resigning(raft: RaftState) -> None:
+    """Report this leader as lagging too, because its storage hangs."""
+    raft.lagging.voters = tuple(sorted({*raft.lagging.voters, raft.node_id}))
+
+
+def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
+    """Find the voters that lag. One that lagged under an earlier leader must first catch up."""
+    config, commits = raft.config, raft.lagging.commits
+    limit = raft.now - config.storage_timeout
+    commits.append((raft.now, raft.commit_index))
+    while len(commits) > 1 and commits[1][0] <= limit:
+        commits.popleft()
+    due = commits[0][1] if commits[0][0] <= limit else 0
+    heard_limit = limit - raft.leader_timeout()
+    raft.lagging.voters = tuple(
+        voter
+        for voter in sorted(raft.configuration.all_voters)
+        if (progress := leadership.progress.get(voter)) is not None
+        and (
+            progress.match_index < due
+            or progress.last_heard < heard_limit
+            or (voter in raft.lagging.voters and progress.match_index < leadership.term_start)
+        )
+    )
+
+
+def lagging_members(raft: RaftState) -> frozenset[NodeId]:
+    """Return the connected voters that lag. This member also knows if its own storage hangs."""
+    lagging = (raft.connected | {raft.node_id}).intersection(raft.lagging.voters)
+    return lagging | {raft.node_id} if raft.storage_hangs() else lagging

@@ -1,0 +1,124 @@
+"""Thrifty replication: new entries go to a fast quorum immediately, and to the rest in batches.
+
+A commit needs only a quorum. Sending each entry to the other members as well does not speed it up,
+and costs a message and a reply, so they get one batch a few milliseconds later. This module only
+delays messages, so it cannot affect safety. ``Config.thrifty_delay`` enables it.
+
+How the quorum is chosen:
+
+- It is the fastest majority of the voters, or of both halves of a joint configuration. The leader
+  is ranked by the latency of its own writes, so it is left out if its storage is slow.
+- Another quorum replaces it only if it is more than twice as fast, so that jitter does not change
+  it. The leader checks this with each batch.
+- A member that takes as long as the heartbeat interval, or has been silent for two, is never
+  included. An overdue reply counts with the time elapsed so far.
+
+When the others get the entries:
+
+- ``thrifty_delay`` after the first entry was held back, or sooner: with a heartbeat or a new commit
+  index, or when one of them needs the entries for a read. A slow quorum therefore delays a commit
+  by at most ``thrifty_delay``.
+- Only entries after the last batch are held back. A member that is behind catches up normally.
+
+Read rounds (``_consensus.reads``) are held back in the same way. If a member of the quorum cannot
+accept new entries (its window is full, it is being probed, or it needs a snapshot), everything goes
+to all members immediately, until the next heartbeat chooses a new quorum.
+"""
+
+from math import inf
+from typing import Final
+
+from wraft.core._consensus.extension_state import FastQuorum
+from wraft.core._consensus.progress import REPLICATE
+from wraft.core._consensus.state import Leadership, RaftState
+from wraft.core._types import Index, NodeId
+
+TOLERANCE: Final = 2
+"""How many times faster another quorum must be to replace the current one."""
+
+
+def on_term_start(raft: RaftState, leadership: Leadership) -> None:
+    """Start without a quorum."""
+    if raft.config.thrifty_delay:
+        leadership.thrifty = FastQuorum()
+
+
+def limit_compaction(raft: RaftState, index: Index) -> Index:
+    """Return how far up to ``index`` the log may be compacted: held-back entries must stay."""
+    fast = None if raft.leadership is None else raft.leadership.thrifty
+    return index if fast is None else min(index, fast.sent_to_all)
+
+
+def start_sending(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, to_all: bool
+) -> frozenset[NodeId] | None:
+    """Return None to hold back from ``fast.others``, or else the voters that lack a read round.
+
+    :param to_all: all peers get a message in this step anyway
+    """
+    if raft.log.last_index >= raft.pending_writes.first_unwritten:  # This step writes entries.
+        fast.own_time.on_sent(raft.log.last_index, raft.now)
+    if (
+        to_all
+        or raft.now >= leadership.batch_deadline
+        or raft.configuration is not fast.configuration
+    ):
+        _choose(raft, leadership, fast)
+    elif fast.others:
+        return None
+    fast.sent_to_all, leadership.batch_deadline = raft.log.last_index, inf
+    asked, fast.lacks_round = fast.lacks_round, frozenset()
+    return asked
+
+
+def hold_back(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> bool:
+    """After sending to the quorum: schedule the next batch, or return False to send it now.
+
+    That is necessary if a member of the quorum could not be sent all new entries.
+    """
+    last = raft.log.last_index
+    for peer in fast.peers:
+        progress = leadership.progress[peer]
+        if progress.next_index <= last or progress.state is not REPLICATE:
+            fast.members, fast.others = None, frozenset()
+            return False
+    if leadership.round_starts:
+        fast.lacks_round = fast.others & raft.configuration.all_voters
+    if leadership.batch_deadline == inf and (last > fast.sent_to_all or fast.lacks_round):
+        leadership.batch_deadline = raft.now + raft.config.thrifty_delay
+    return True
+
+
+def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
+    """Choose the fastest quorum, unless the current one is not much slower."""
+    configuration = raft.configuration
+    if configuration is not fast.configuration:
+        fast.configuration, fast.members = configuration, None
+    times = {
+        voter: _expected_time(raft, leadership, fast, voter) for voter in configuration.all_voters
+    }
+    ranking = sorted(times, key=lambda voter: (times[voter], voter != raft.node_id, voter))
+    quorum: frozenset[NodeId] = frozenset()
+    for half in (configuration.voters, configuration.outgoing):
+        quorum = quorum.union([voter for voter in ranking if voter in half][: len(half) // 2 + 1])
+    slowest = max(times[member] for member in quorum)
+    if fast.members is not None:
+        present = max(times[member] for member in fast.members)
+        if present <= TOLERANCE * slowest:
+            slowest, quorum = present, fast.members
+    if slowest < raft.config.heartbeat_interval:
+        fast.members, fast.peers = quorum, quorum - {raft.node_id}
+        fast.others = frozenset(leadership.progress) - quorum
+    else:
+        fast.members, fast.others = None, frozenset()
+
+
+def _expected_time(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, member: NodeId
+) -> float:
+    if member == raft.node_id:
+        return fast.own_time.expected(raft.now)
+    progress = leadership.progress[member]
+    is_heard = raft.now - progress.last_heard < 2 * raft.config.heartbeat_interval
+    follows = is_heard and progress.state is REPLICATE and not progress.paused
+    return fast.response_times[member].expected(raft.now) if follows else inf

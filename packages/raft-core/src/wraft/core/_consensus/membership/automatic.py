@@ -1,0 +1,421 @@
+"""Automatic membership: how the leader chooses the voters without an operator.
+
+Up to the target size, members vote; all others are learners. The leader follows these rules:
+
+- If any process is a member, only processes vote, because browser windows close and crash, often
+  together. Windows give up their votes once a process has become a voter, or has been connected for
+  ``Config.replacement_timeout``. Of two processes only one votes, since each would need the other.
+- The cluster grows by promoting the learners with the highest ``Config.voter_priority``, and among
+  those, the ones that have been connected longest.
+- Such a learner replaces a voter that has been gone for ``Config.replacement_timeout``, which
+  returns as a learner. A window is replaced as soon as it disconnects: people often close several,
+  and after the next one there might be no majority left to change the voters.
+- A voter yields to a learner with a higher priority that has been connected for the same timeout,
+  which rules out flapping members. All voters must be reachable, so that the joint configuration
+  tolerates as many failures as before. A sole voter yields only to a process, because it gives up
+  the ability to continue alone.
+- Having been connected longer is no reason to replace a voter, because every change has a cost.
+
+If a peer connects while the cluster has ``Config.max_members``, it displaces a disconnected
+learner. That learner gets no tombstone, so it rejoins when it returns.
+
+An operator's choice takes precedence: a role set by ``Admin.change_members`` stays until a change
+sets a target size, except that such a voter is still replaced if it is gone. While a window votes
+by an operator's choice, other windows may also vote alongside processes.
+
+A member that has lost its storage restarts with the same name and a new id (``types.name_of``). It
+never reuses the old id, because it could then vote twice in a term, or lack entries that it had
+acknowledged. Instead it catches up as a learner, and then a single change swaps the two ids. The
+old id gets a tombstone, so it never votes again.
+"""
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from math import inf
+
+from msgspec.structs import replace
+
+from wraft.core._config import PROCESS
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.extensions.state_versions import outdated_members
+from wraft.core._consensus.membership.other_clusters import may_join, own_header
+from wraft.core._consensus.state import Leadership, RaftState
+from wraft.core._types import NodeId, is_keeper, name_of
+from wraft.core._wire.messages import NO_HEADER, Header
+
+# --- what the leader observes of its peers --------------------------------------------------------
+
+
+def next_configuration(
+    raft: RaftState, leadership: Leadership, caught_up: Sequence[NodeId]
+) -> Configuration | None:
+    """Return the next automatic configuration, or None if no change is due.
+
+    :param caught_up: the learners that can become voters
+    """
+    configuration, config = raft.configuration, raft.config
+    # A learner that has just disconnected must not become a voter: its vote may be needed soon.
+    # One that cannot apply the log could not lead.
+    ready = raft.connected.intersection(caught_up) - outdated_members(raft)
+    target_size = configuration.target_size or config.target_size
+    if _only_processes_vote(raft, ready):
+        ready = frozenset(learner for learner in ready if _priority(raft, learner) >= PROCESS)
+        if (changed := _next_without_windows(raft, leadership, ready, target_size)) is not None:
+            return changed
+    disconnected = configuration.all_voters - raft.connected - {raft.node_id}
+    lost = [
+        voter
+        for voter in disconnected
+        if _is_silent(raft, leadership, voter, config.replacement_timeout)
+    ]
+    gone = [voter for voter in disconnected if voter in lost or _is_closed(raft, voter)]
+    if gone:
+        successors = with_own_names(raft, ready)
+        changed = next_replacement(
+            configuration, caught_up=successors, lost=lost
+        ) or next_substitution(
+            configuration, caught_up=_candidates(raft, leadership, ready), lost=gone
+        )
+        if changed is not None:
+            return changed
+    may_vote = ready if len(configuration.voters) < target_size else ()
+    new, own = raft.connected - configuration.members, own_header(raft)
+    return next_growth(
+        configuration,
+        connected=[peer for peer in new if may_join(raft, peer, own)],
+        caught_up=_candidates(raft, leadership, may_vote),
+        absent=[
+            learner
+            for learner in configuration.learners
+            if _is_absent(raft, leadership, learner, own)
+        ],
+        target_size=target_size,
+        max_members=config.max_members,
+        disconnected=disconnected,
+        evictable=_evictable(raft, leadership),
+    ) or _next_exchange(raft, leadership, ready)
+
+
+def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | None:
+    """Return a configuration with updated learners, or None. For clusters whose keepers vote."""
+    configuration, own = raft.configuration, own_header(raft)
+    new = (raft.connected | {raft.node_id}) - configuration.members
+    others = set(configuration.learners) - {raft.node_id}
+    return next_growth(
+        configuration,
+        connected=[peer for peer in new if may_join(raft, peer, own)],
+        caught_up=(),
+        absent=[learner for learner in others if _is_absent(raft, leadership, learner, own)],
+        target_size=0,
+        max_members=raft.config.max_members,
+        evictable=_evictable(raft, leadership),
+    )
+
+
+def _evictable(raft: RaftState, leadership: Leadership) -> list[NodeId]:
+    """Return the disconnected learners, except keepers, longest silent first.
+
+    ``Config.learner_timeout`` alone does not free their places, because it restarts with each new
+    leader, and a visitor may lead for only a few seconds.
+    """
+    away = set(raft.configuration.learners) - raft.connected - {raft.node_id}
+    learners = [learner for learner in away if not is_keeper(learner)]
+    return sorted(learners, key=lambda one: (leadership.progress[one].last_heard, one))
+
+
+def _only_processes_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
+    """Whether a process votes or could vote, and no client has made a window a voter."""
+    configuration = raft.configuration
+    if any(
+        _priority(raft, one) < PROCESS
+        for one in configuration.chosen
+        if one in configuration.voters
+    ):
+        return False
+    learners = [learner for learner in ready if _may_change(configuration, learner)]
+    return any(_is_process(raft, member) for member in (*configuration.voters, *learners))
+
+
+def _next_without_windows(
+    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId], target_size: int
+) -> Configuration | None:
+    """Return the configuration in which the windows have given up their votes, or None.
+
+    :param ready: the processes that can become voters
+    """
+    configuration = raft.configuration
+    if all(_priority(raft, voter) >= PROCESS for voter in configuration.voters):
+        return None
+    voters = [
+        voter
+        for voter in _best_first(raft, set(configuration.voters) - outdated_members(raft))
+        if _is_process(raft, voter) and _is_available(raft, leadership, voter)
+    ]
+    learners = [
+        one for one in _candidates(raft, leadership, ready) if _may_change(configuration, one)
+    ]
+    if not voters and not any(_is_stable(raft, learner) for learner in learners):
+        return None
+    return next_without_windows(configuration, [*voters, *learners][:target_size])
+
+
+def _next_exchange(
+    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
+) -> Configuration | None:
+    voters = raft.configuration.voters
+    lowest = min(_priority(raft, voter) for voter in voters)
+    better = [one for one in ready if _priority(raft, one) > lowest and _is_stable(raft, one)]
+    if not better or not all(_is_available(raft, leadership, voter) for voter in voters):
+        return None
+    stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
+    priorities = {member: _priority(raft, member) for member in stable}
+    return next_exchange(raft.configuration, stable=stable, priorities=priorities)
+
+
+def _is_closed(raft: RaftState, voter: NodeId) -> bool:
+    """Whether a disconnected voter is unlikely to return soon, because it is a browser window.
+
+    People often close several in a row. A voter that a client has chosen keeps its place longer.
+    """
+    return _priority(raft, voter) < PROCESS and voter not in raft.configuration.chosen
+
+
+def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> bool:
+    """Whether a voter could vote now: it replied recently, and is not recovering."""
+    return voter == raft.node_id or (
+        voter in raft.connected
+        and voter not in raft.amnesia.recovering_members
+        and not _is_silent(raft, leadership, voter, raft.config.election_timeout)
+    )
+
+
+def _is_stable(raft: RaftState, learner: NodeId) -> bool:
+    """Whether a learner has been connected long enough not to be flapping."""
+    return raft.connected_since[learner] <= raft.now - raft.config.replacement_timeout
+
+
+def _candidates(raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]) -> list[NodeId]:
+    """Return the learners that the leader may promote, best first."""
+    return [one for one in _best_first(raft, ready) if not may_be_successor(raft, leadership, one)]
+
+
+def _best_first(raft: RaftState, members: Iterable[NodeId]) -> list[NodeId]:
+    """Sort by suitability as a voter: by priority, then the leader, then the longest connected."""
+    since = raft.connected_since
+    return sorted(members, key=lambda one: (-_priority(raft, one), since.get(one, -inf), one))
+
+
+def _priority(raft: RaftState, member: NodeId) -> int:
+    if member == raft.node_id:
+        return raft.config.voter_priority
+    return raft.headers.get(member, NO_HEADER).voter_priority
+
+
+def _is_process(raft: RaftState, member: NodeId) -> bool:
+    """Whether a member has declared itself a process. An unknown one may be a window."""
+    is_known = member == raft.node_id or member in raft.headers
+    return is_known and _priority(raft, member) >= PROCESS
+
+
+def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:
+    return raft.now - leadership.progress[member].last_heard > seconds
+
+
+def _is_absent(raft: RaftState, leadership: Leadership, learner: NodeId, own: Header) -> bool:
+    """Whether to drop a learner: it is gone, or belongs to another cluster."""
+    if learner in raft.connected:
+        return not may_join(raft, learner, own)
+    returned = name_of(learner) and name_of(learner) in map(name_of, raft.connected)
+    timeout = raft.config.replacement_timeout if returned else raft.config.learner_timeout
+    return _is_silent(raft, leadership, learner, timeout)
+
+
+# --- the next configuration, by each rule ---------------------------------------------------------
+
+
+def next_substitution(
+    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which learners replace lost voters, or None.
+
+    The lost ones become learners.
+
+    :param caught_up: the learners that can become voters, best first
+    :param lost: the voters that are gone; a window counts even if it has only just left
+    """
+    if configuration.is_joint:
+        return None
+    ready = [learner for learner in caught_up if _may_change(configuration, learner)]
+    gone = sorted(set(configuration.voters).intersection(lost))
+    return _exchange(configuration, dict(zip(gone, ready, strict=False)))
+
+
+def next_without_windows(
+    configuration: Configuration, processes: Sequence[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which only an odd number of these processes vote, or None.
+
+    All other voters become learners, unless a client has chosen one of them.
+
+    :param processes: at least one, best first. All must be able to vote now
+    """
+    voters = processes if len(processes) % 2 else processes[:-1]
+    demoted = set(configuration.voters).difference(voters)
+    if configuration.is_joint or demoted.intersection(configuration.chosen):
+        return None
+    return configuration.first_step_to(configuration.with_members(voters, configuration.members))
+
+
+def next_exchange(
+    configuration: Configuration, *, stable: Sequence[NodeId], priorities: Mapping[NodeId, int]
+) -> Configuration | None:
+    """Return the configuration in which a learner replaces a less suitable voter, or None.
+
+    All voters must be connected.
+
+    :param stable: the voters, and the learners that can become voters and have been connected for
+        ``Config.replacement_timeout``; best first
+    :param priorities: the ``Config.voter_priority`` of each of these
+    """
+    if configuration.is_joint:
+        return None
+    learners = [one for one in stable if _may_change(configuration, one)]
+    voters = [one for one in stable if one in configuration.voters]
+    voters = [voter for voter in voters if voter not in configuration.chosen]
+    if not learners or not voters:
+        return None
+    best, worst = learners[0], voters[-1]
+    least = PROCESS if len(configuration.voters) == 1 else 0
+    if priorities[best] <= priorities[worst] or priorities[best] < least:
+        return None
+    return _exchange(configuration, {worst: best})
+
+
+def _may_change(configuration: Configuration, member: NodeId) -> bool:
+    """Whether the leader may make this member a voter."""
+    return member in configuration.learners and member not in configuration.chosen
+
+
+def _exchange(
+    configuration: Configuration, successors: Mapping[NodeId, NodeId]
+) -> Configuration | None:
+    """Return the first step to the configuration in which voters and learners are swapped."""
+    if not successors:
+        return None
+    voters = {successors.get(voter, voter) for voter in configuration.voters}
+    target = configuration.with_members(voters, {*configuration.learners, *successors})
+    chosen = tuple(member for member in configuration.chosen if member not in successors)
+    return configuration.first_step_to(replace(target, chosen=chosen))
+
+
+def next_growth(
+    configuration: Configuration,
+    *,
+    connected: Iterable[NodeId],
+    caught_up: Iterable[NodeId],
+    absent: Iterable[NodeId],
+    target_size: int,
+    max_members: int,
+    disconnected: Iterable[NodeId] = (),
+    evictable: Iterable[NodeId] = (),
+) -> Configuration | None:
+    """Return the next configuration with more voters or other learners, or None.
+
+    Voters are added in a single change, and only up to an odd number: two voters stop when either
+    fails, which is worse than one. Removed members are never added again, and
+    ``configuration.target_size`` overrides ``target_size``.
+
+    A peer with the name of a disconnected voter may soon replace it, so it becomes a learner even
+    beyond ``max_members``.
+
+    :param connected: all connected peers, members or not
+    :param caught_up: the learners that can become voters, best first
+    :param absent: the learners to drop
+    :param disconnected: the voters that are not connected
+    :param evictable: the learners to drop if new peers need their places, in this order
+    """
+    if configuration.is_joint:
+        return None
+    missing = (configuration.target_size or target_size) - len(configuration.voters)
+    able = [learner for learner in caught_up if _may_change(configuration, learner)]
+    ready = able[: max(missing, 0)]
+    if (len(configuration.voters) + len(ready)) % 2 == 0:
+        ready = ready[:-1]
+    if ready:
+        voters = {*configuration.voters, *ready}
+        target = configuration.with_members(voters, configuration.learners)
+        return configuration.first_step_to(target)
+    learners = set(configuration.learners) - set(absent)
+    free = max_members - len(configuration.voters) - len(learners)
+    new = sorted(set(connected) - configuration.members - set(configuration.tombstones))
+    if new and free < len(new):
+        evicted = [learner for learner in evictable if learner in learners][: len(new) - free]
+        learners.difference_update(evicted)
+        free += len(evicted)
+    learners.update(new[: max(free, 0)])
+    if new and free < len(new):
+        vacant = {name_of(voter) for voter in disconnected} - {"", *map(name_of, learners)}
+        learners.update({name_of(peer): peer for peer in new if name_of(peer) in vacant}.values())
+    if learners == set(configuration.learners):
+        return None
+    return configuration.with_members(configuration.voters, learners)
+
+
+# --- members that have lost their storage ---------------------------------------------------------
+
+
+def next_replacement(
+    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which learners replace lost voters of the same name, or None.
+
+    The number of voters is unchanged, so if an old majority is reachable, so is a new one.
+
+    :param caught_up: the learners that can become voters
+    :param lost: the voters that have been gone for ``Config.replacement_timeout``
+    """
+    if configuration.is_joint or not lost:
+        return None
+    ready = sorted(set(caught_up) & set(configuration.learners))
+    new = {name_of(learner): learner for learner in ready if name_of(learner)}
+    voters = set(configuration.voters)
+    for voter in sorted(voters.intersection(lost)):
+        successor = new.pop(name_of(voter), None)
+        if successor is not None:
+            voters.remove(voter)
+            voters.add(successor)
+    removed = set(configuration.voters) - voters
+    if not removed:
+        return None
+    target = configuration.with_members(voters, configuration.learners)
+    tombstones = configuration.tombstones_with(removed)
+    return configuration.first_step_to(replace(target, tombstones=tombstones))
+
+
+def with_own_names(raft: RaftState, learners: Iterable[NodeId]) -> list[NodeId]:
+    """Return the learners whose names no running voter has.
+
+    If two machines share a name by mistake, the name does not show which of them has returned.
+    """
+    running = raft.configuration.all_voters & raft.connected | {raft.node_id}
+    names = {name_of(voter) for voter in running}
+    return [learner for learner in learners if name_of(learner) not in names]
+
+
+def may_be_successor(raft: RaftState, leadership: Leadership, learner: NodeId) -> bool:
+    """Whether another member may have lost its storage and returned as this learner.
+
+    If so, the learner waits to replace that member, which it could not do as an additional voter.
+    It need not wait if the other member has acknowledged a configuration that includes the learner,
+    since both are then running, or if another voter with that name is running (``with_own_names``).
+    """
+    name = name_of(learner)
+    if not name or name == name_of(raft.node_id):
+        return False
+    joined = next(index for index, known in raft.configurations if learner in known.members)
+    others = {
+        peer: progress.match_index < joined
+        for peer, progress in leadership.progress.items()
+        if peer != learner and name_of(peer) == name
+    }
+    running = {peer for peer, may_be_gone in others.items() if not may_be_gone}
+    return any(others.values()) and not running & raft.configuration.all_voters

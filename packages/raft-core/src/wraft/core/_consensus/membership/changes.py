@@ -1,0 +1,379 @@
+"""Membership changes, requested by a client or initiated by the leader.
+
+Only one change is in progress at a time, and voters change through a joint configuration (paper,
+section 6; thesis, chapter 4). A new voter is a learner until it has caught up. Each requested
+change has a name that is recorded in the log, so it takes effect only once, even if it is retried
+under another leader.
+"""
+
+from collections import Counter
+
+from msgspec.structs import replace
+
+from wraft.core._consensus import transfer
+from wraft.core._consensus.configuration import (
+    MAX_CHOSEN,
+    MAX_CONFIGURATION_BYTES,
+    Configuration,
+    encode_configuration,
+    encoded_size,
+)
+from wraft.core._consensus.extensions import amnesia
+from wraft.core._consensus.extensions.state_versions import common_version, next_release
+from wraft.core._consensus.membership.automatic import next_configuration, next_learners
+from wraft.core._consensus.progress import PeerProgress
+from wraft.core._consensus.quorum import majority_value
+from wraft.core._consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
+from wraft.core._types import CONFIGURATION, MAX_METADATA_BYTES, Entry, NodeId, is_keeper
+from wraft.core._wire.messages import (
+    DONE,
+    REFUSED,
+    STALE,
+    TRY_AGAIN,
+    ForwardedChange,
+    MembersChange,
+    OperationReply,
+    OperationStatus,
+)
+
+# --- changes that a client requests -------------------------------------------------------------
+
+
+def on_change(
+    raft: RaftState, leadership: Leadership, origin: NodeId, request: ForwardedChange
+) -> None:
+    """Start the change, or reject the request.
+
+    :param origin: the member that forwards the request; "" is this member
+    """
+    change = leadership.change
+    if change is not None and change.request.name == request.name:
+        change.origin, change.request = origin, request
+        return
+    configuration = raft.configuration
+    if configuration.change != request.name and (
+        request.expected_change != configuration.change
+        or request.expected_index not in (0, raft.configuration_index)
+    ):
+        _reply(raft, origin, request, STALE, _why_stale(raft, request))
+        return
+    settled = raft.commit_index >= max(leadership.term_start, raft.configuration_index)
+    if (
+        change is not None
+        or not settled
+        or configuration.is_joint
+        or leadership.transfer is not None
+    ):
+        reason = "another change or a transfer is in progress, or the term has just started"
+        _reply(raft, origin, request, TRY_AGAIN, reason)
+        return
+    impossible = why_impossible(configuration, request.change)
+    if impossible is not None:
+        _reply(raft, origin, request, REFUSED, impossible)
+        return
+    leadership.change = PendingChange(origin, request, raft.now + raft.config.catch_up_timeout)
+    _advance_change(raft, leadership, leadership.change)
+
+
+def _why_stale(raft: RaftState, request: ForwardedChange) -> str:
+    if request.expected_change == raft.configuration.change:
+        return (
+            f"the members have changed: expected index {request.expected_index}, "
+            f"current index {raft.configuration_index}"
+        )
+    return f"another client has changed the members, in entry {raft.configuration_index}"
+
+
+def _reply(
+    raft: RaftState,
+    to: NodeId,
+    request: ForwardedChange,
+    status: OperationStatus,
+    reason: str = "",
+) -> None:
+    made = any(earlier.change == request.name for _, earlier in raft.configurations)
+    reply = OperationReply(
+        request.name,
+        request.attempt,
+        status,
+        reason,
+        raft.configuration_index,
+        request.name if made else raft.configuration.change,
+    )
+    raft.reply(to, reply)
+
+
+def _finish_change(
+    raft: RaftState,
+    leadership: Leadership,
+    change: PendingChange,
+    status: OperationStatus,
+    reason: str = "",
+) -> None:
+    leadership.change = None
+    _reply(raft, change.origin, change.request, status, reason)
+
+
+def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChange) -> None:
+    """Take the next step of a change. All configurations in the log must be committed."""
+    name = change.request.name
+    configuration = raft.configuration
+    target = apply_change(configuration, change.request.change, name)
+    if replace(target, change=configuration.change) == configuration:
+        _finish_change(raft, leadership, change, DONE)
+        return
+    ready = {*configuration.voters, raft.node_id, *caught_up(raft, leadership)}
+    behind = sorted(set(target.voters) - ready)
+    if not behind:
+        silent = _missing_voters(raft, leadership, target)
+        if silent:
+            reason = f"the new voters would have no majority: {silent} cannot be reached"
+            _finish_change(raft, leadership, change, REFUSED, reason)
+        else:
+            append(raft, leadership, configuration.first_step_to(target), change)
+    elif raft.now >= change.deadline:
+        reason = (
+            f"{', '.join(behind)} did not catch up within {raft.config.catch_up_timeout:g} s; "
+            "the voters are unchanged"
+        )
+        _finish_change(raft, leadership, change, REFUSED, reason)
+    elif not configuration.members.issuperset(behind):
+        learners = {*configuration.learners, *behind}
+        target = configuration.with_members(configuration.voters, learners)
+        append(raft, leadership, replace(target, change=name), change)
+
+
+def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> str:
+    """Return the new voters that have gone silent, or "" if the rest are a majority.
+
+    A recovering member counts as missing: if this leader failed, it could not vote.
+    """
+    limit = raft.now - raft.leader_timeout()
+
+    def heard(member: NodeId) -> float:
+        if member in raft.amnesia.recovering_members:
+            return limit
+        return raft.now if member == raft.node_id else leadership.progress[member].last_heard
+
+    if majority_value(target.voters, heard) > limit:
+        return ""
+    return ", ".join(member for member in target.voters if heard(member) <= limit)
+
+
+# --- changes that the leader makes itself -------------------------------------------------------
+
+
+def reconfigure(raft: RaftState, leadership: Leadership) -> None:
+    """Take the next step of a change, if the last one is committed.
+
+    In order of priority: leave a joint configuration, advance a requested change, hand over if this
+    member should not lead, replace lost voters, grow, raise the state version, or set the quota.
+    """
+    _update_rounds(raft, leadership)
+    if raft.commit_index < max(leadership.term_start, raft.configuration_index):
+        return
+    configuration = raft.configuration
+    if configuration.is_joint:
+        append(raft, leadership, configuration.leave_joint())
+        return
+    if leadership.change is not None and raft.versions.can_apply:
+        _advance_change(raft, leadership, leadership.change)
+        if leadership.change is not None:
+            return
+    if transfer.should_hand_over(raft):
+        transfer.hand_over(raft, leadership)
+    elif leadership.transfer is None:
+        if configuration.keepers:
+            grown = next_learners(raft, leadership)
+        else:
+            ready = configuration.replicas.intersection(caught_up(raft, leadership))
+            grown = next_configuration(raft, leadership, sorted(ready))
+        if grown is not None:
+            append(raft, leadership, grown)
+        _raise_state_version(raft, leadership)
+        _set_quota(raft, leadership)
+
+
+def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
+    configuration = raft.configuration
+    # A closed cluster keeps its version, so that all members start its successor with the same.
+    if raft.commit_index < raft.configuration_index or configuration.is_closed:
+        return
+    if configuration.release is not None and (release := next_release(raft)):
+        append(raft, leadership, replace(configuration, release=release))
+    elif configuration.state_version < raft.versions.own:
+        version = common_version(raft)
+        if version > configuration.state_version:
+            append(raft, leadership, replace(configuration, state_version=version))
+
+
+def _set_quota(raft: RaftState, leadership: Leadership) -> None:
+    """The quota is in the log, so all members reject the same commands, whatever their settings."""
+    configuration, wanted = raft.configuration, raft.config.quota_bytes
+    if (
+        wanted not in (0, configuration.quota_bytes)
+        and raft.commit_index >= raft.configuration_index
+    ):
+        append(raft, leadership, replace(configuration, quota_bytes=wanted))
+
+
+def append(
+    raft: RaftState,
+    leadership: Leadership,
+    configuration: Configuration,
+    requested: PendingChange | None = None,
+) -> None:
+    """Append a configuration, recording who requested it. It takes effect immediately."""
+    by = via = ""
+    if requested is not None:
+        by, via = requested.request.change.by, requested.origin or raft.node_id
+    index = raft.log.last_index + 1
+    data = encode_configuration(replace(configuration, by=by, via=via))
+    leadership.uncommitted_bytes += len(data)
+    raft.append((Entry(index, raft.term, CONFIGURATION, data),))
+    update_progress(raft, leadership)
+
+
+def update_progress(raft: RaftState, leadership: Leadership) -> None:
+    """Track the progress of exactly the other members of the current configuration.
+
+    The first message to a new member carries the last entry, and so probes for all earlier ones.
+    """
+    others = raft.configuration.members - {raft.node_id}
+    for gone in leadership.progress.keys() - others:
+        del leadership.progress[gone]
+    for peer in sorted(others - leadership.progress.keys()):
+        next_index = max(raft.log.last_index, raft.log.first_index)
+        leadership.progress[peer] = PeerProgress(next_index, raft.now)
+        amnesia.set_goal(raft, leadership, peer)
+
+
+# --- learners that catch up ---------------------------------------------------------------------
+
+
+def _learners(raft: RaftState) -> list[NodeId]:
+    """Return the learners except this leader: a demoted leader leads until it has handed over."""
+    return [learner for learner in raft.configuration.learners if learner != raft.node_id]
+
+
+def _update_rounds(raft: RaftState, leadership: Leadership) -> None:
+    limit = raft.config.election_timeout
+    rounds = leadership.rounds
+    for learner in _learners(raft):
+        current = rounds.get(learner)
+        if current is None:
+            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=False)
+        elif leadership.progress[learner].match_index >= current.goal:
+            in_time = raft.now - current.started < limit
+            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=in_time)
+        elif raft.now - current.started >= limit:
+            current.keeps_up = False
+
+
+def caught_up(raft: RaftState, leadership: Leadership) -> list[NodeId]:
+    """Return the learners that can become voters.
+
+    They replied recently, are not recovering, and either have all committed entries or keep up.
+    """
+    return [
+        learner
+        for learner in _learners(raft)
+        if learner not in raft.amnesia.recovering_members
+        and raft.now - leadership.progress[learner].last_heard < raft.config.election_timeout
+        and (
+            leadership.progress[learner].match_index >= raft.commit_index
+            or (learner in leadership.rounds and leadership.rounds[learner].keeps_up)
+        )
+    ]
+
+
+# --- whether a requested change is possible, and its result ---------------------------------------
+
+
+def apply_change(configuration: Configuration, change: MembersChange, name: str) -> Configuration:
+    """Return the configuration after the change. The current one must not be joint.
+
+    The result is the same if the change is already partly made, so that a new leader can finish it.
+    """
+    if change.keepers is not None:
+        target = configuration.with_members(change.keepers, configuration.replicas)
+        # All other keepers are removed permanently, so that they can delete their copies.
+        tombstones = configuration.tombstones_with(configuration.members - target.members)
+        return replace(target, tombstones=tombstones, chosen=(), change=name)
+    voters = {*configuration.voters, *change.add, *change.promote}
+    voters.difference_update(change.demote, change.remove)
+    learners = {*configuration.learners, *change.learn, *change.demote} - set(change.remove)
+    tombstones = configuration.tombstones_with(change.remove)
+    target_size = configuration.target_size
+    if change.target_size is not None:
+        target_size = change.target_size
+    elif len(voters) < len(configuration.voters):
+        # Otherwise the leader would replace the voters that the client has just removed.
+        target_size = len(voters)
+    return replace(
+        configuration.with_members(voters, learners),
+        tombstones=tombstones,
+        target_size=target_size,
+        change=name,
+        chosen=_chosen(configuration, change),
+        awaits_voters=configuration.awaits_voters and change.target_size != 1,
+        metadata=configuration.metadata_with(change.metadata),
+    )
+
+
+def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
+    """Return the members whose roles clients have chosen since the target size was last set."""
+    named = {*change.add, *change.promote, *change.demote, *change.learn}
+    earlier = configuration.chosen if change.target_size is None else ()
+    kept = [member for member in earlier if member not in named.union(change.remove)]
+    surplus = len(kept) + len(named) - MAX_CHOSEN
+    return (*kept[max(surplus, 0) :], *sorted(named))
+
+
+def why_impossible(configuration: Configuration, change: MembersChange) -> str | None:
+    """Return why the change is impossible, or None if it is possible.
+
+    A change that has already been made is possible: the client may have retried its request.
+    """
+    named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
+    if not named and change.target_size is None and not change.metadata and change.keepers is None:
+        return "the change is empty"
+    if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
+        return "keepers are changed as a set, separately from members: use set_keepers"
+    if configuration.keepers and (change.add or change.promote):
+        return "only keepers vote in this cluster, so a member cannot become a voter"
+    if change.target_size is not None and change.target_size < 0:
+        return f"the target size must not be negative: {change.target_size}"
+    known = configuration.members | set(configuration.tombstones)
+    for members, reason in (
+        ({member for member, times in named.items() if times > 1}, "named more than once"),
+        (
+            (named.keys() - set(change.remove)) & set(configuration.tombstones),
+            "removed members cannot return; start again with empty storage and a new id",
+        ),
+        (
+            set(change.keepers or ()) & set(configuration.tombstones),
+            "this copy was removed from the cluster; try again when its keeper has deleted it",
+        ),
+        (
+            {*change.promote, *change.demote, *change.remove} - known,
+            "not a member of this cluster",
+        ),
+    ):
+        if members:
+            return f"{', '.join(sorted(members)):.1000}: {reason}"
+    return _why_invalid(configuration, apply_change(configuration, change, ""))
+
+
+def _why_invalid(configuration: Configuration, target: Configuration) -> str | None:
+    if not target.voters:
+        return "a cluster needs at least one voter"
+    grows = target.members - configuration.members
+    if grows and encoded_size(replace(target, metadata=())) > MAX_CONFIGURATION_BYTES:
+        return f"{len(target.members)} members are too many: remove some first"
+    if (size := encoded_size(target.metadata)) > MAX_METADATA_BYTES:
+        return (
+            f"the cluster's metadata, such as its tokens, would take {size} bytes, but may take "
+            f"{MAX_METADATA_BYTES} at most: delete some first"
+        )
+    return None

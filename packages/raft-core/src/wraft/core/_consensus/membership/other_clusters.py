@@ -1,0 +1,88 @@
+"""Keeping clusters that share a network separate.
+
+Every message has a ``Header``. A member ignores the message, including its term, if:
+
+- The two members belong to different clusters, whose terms and logs are unrelated. Clusters can
+  share a key if two members each bootstrapped one, if a recovery was forced on two survivors, or if
+  a backup was restored (``wraft.core.recovery``).
+- They belong to different apps. If only one of them has a cluster, the other stops.
+
+A new member adopts its leader's cluster until it has a configuration. So does a member that has
+received only the entries from before a forced recovery, whose configurations do not name the latest
+survivor. Generations are distinguished by their terms (``removal.on_other_generation``).
+
+Two clusters stay separate until an operator stops one of them. Its members can then join the other
+with empty storages.
+"""
+
+from wraft.core._consensus.extensions.state_versions import own_upgrade
+from wraft.core._consensus.state import RaftState
+from wraft.core._types import NodeId, generation_of, is_keeper
+from wraft.core._wire.messages import NO_HEADER, Header
+from wraft.core.errors import WrongApp
+
+
+def own_header(raft: RaftState) -> Header:
+    """Return the header for this member's messages."""
+    configuration, generation = raft.configuration, generation_of(raft.term)
+    cluster, survivor = configuration.cluster, configuration.survivor
+    if not configuration.voters or configuration.generation != generation:
+        leader = raft.headers.get(raft.leader or "", NO_HEADER)
+        known = leader.generation == generation
+        cluster, survivor = cluster or leader.cluster, leader.survivor if known else ""
+    return Header(
+        cluster,
+        generation,
+        survivor,
+        raft.versions.own,
+        raft.versions.can_apply,
+        raft.config.voter_priority,
+        raft.app,
+        own_upgrade(raft),
+    )
+
+
+def are_separate(own: Header, other: Header) -> bool:
+    """Whether the headers belong to different clusters."""
+    if own.cluster != other.cluster:
+        return bool(own.cluster and other.cluster)
+    survivors = {own.survivor, other.survivor} - {""}
+    return len(survivors) == 2 and own.generation == other.generation
+
+
+def are_other_apps(one: str, other: str) -> bool:
+    """Whether both app names are known, and differ."""
+    return one != other and bool(one and other)
+
+
+def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
+    """Return the error for a member that has found the cluster or the journal of another app."""
+    return WrongApp(
+        f'{what} belongs to the app "{its_app}", but this program is "{own_app}", so nothing was '
+        "changed. Give each app its own cluster key and storage. If you only renamed the State "
+        f'class, add this to it: app_name: ClassVar[str] = "{its_app}"'
+    )
+
+
+def why_refused(own: Header, other: Header) -> str | None:
+    """Return why two members' apps are incompatible, or None."""
+    if are_other_apps(own.app, other.app):
+        return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
+    return None
+
+
+def may_join(raft: RaftState, peer: NodeId, own: Header) -> bool:
+    """Whether a connected peer can become a member, as far as this leader knows.
+
+    :param own: this leader's ``own_header``
+    """
+    if is_keeper(peer):
+        return False  # Only an operator adds keepers.
+    header = raft.headers.get(peer)
+    if header is None:  # Wait for the greeting that names its app, which may have been lost.
+        if not own.app or peer == raft.node_id or peer in raft.configuration.members:
+            return True
+        return raft.now - raft.connected_since[peer] >= raft.config.election_timeout
+    if header == own:  # The common case.
+        return True
+    return not are_separate(own, header) and why_refused(own, header) is None

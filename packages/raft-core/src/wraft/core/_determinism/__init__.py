@@ -1,0 +1,305 @@
+"""Detects nondeterminism in a State, at the command that would make its replicas diverge.
+
+This is for tests and ``wraft web dev``; production members never import it. For each entry, it
+
+- compares the state with what the previous entry left behind (``values``),
+- watches which functions the State's code calls and which variables it changes (``watch``),
+- restores a snapshot and compares it with the state,
+- verifies ``rollback = False``, if a command fails,
+- applies the entry again to a restored copy, with every set reordered (``set_order``).
+"""
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from copy import deepcopy
+from functools import partial
+from time import monotonic, process_time
+from typing import Any, Final, TypeAlias
+
+from wraft.core._determinism.set_order import other_order
+from wraft.core._determinism.values import difference, unencodable_field
+from wraft.core._determinism.watch import Watch
+from wraft.core._state_machine.rollback import Rollback
+from wraft.core._state_machine.sessions import Outcome, decode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core.errors import NondeterminismError, RaftError
+from wraft.core.interfaces import SnapshotState, State
+
+_TIME_FRACTION: Final = 0.05
+"""The fraction of the time that checks may use in the long run."""
+
+_Applied: TypeAlias = tuple[str, int, list[Outcome]]
+
+
+class StateChecks:
+    """Checks a State for nondeterminism: ``Node(checks=StateChecks(print))``. Not for production.
+
+    A checked command runs at least twice and costs as much as several snapshots. After an initial
+    budget of ``seconds``, checks are therefore limited to 5% of the time, and some commands go
+    unchecked. The first command of each type is always checked. This class is not thread-safe.
+
+    :param on_error: called once per distinct error, after the command is applied; must not raise
+    :param on_failed: called with any exception from a command or timer, except ``Refused``
+    :param seconds: the initial budget of CPU time; ``math.inf`` checks every command
+    """
+
+    def __init__(
+        self,
+        on_error: Callable[[NondeterminismError], None],
+        *,
+        on_failed: Callable[[Exception], None] | None = None,
+        seconds: float = 0.5,
+    ) -> None:
+        self._on_error = on_error
+        self._on_failed = on_failed
+        self._burst = self._credit = seconds
+        self._credited_at = monotonic()
+        self._reported: set[str] = set()
+        self._machines: list[_CheckedMachine] = []
+
+    def machine(self, state: State) -> StateMachine:
+        """Return a checked state machine. ``Node`` calls this with its new state."""
+        machine = _CheckedMachine(state, self._report, self._has_time, self._spend)
+        machine.on_failed = self._on_failed
+        self._machines.append(machine)
+        return machine
+
+    def check_unchanged(self) -> None:
+        """Report changes made outside a command now, instead of at the next command."""
+        for machine in self._machines:
+            machine.check_unchanged()
+
+    def _report(self, text: str) -> None:
+        if text not in self._reported:
+            self._reported.add(text)
+            self._on_error(NondeterminismError(text))
+
+    def _has_time(self) -> bool:
+        now = monotonic()
+        self._credit = min(self._burst, self._credit + (now - self._credited_at) * _TIME_FRACTION)
+        self._credited_at = now
+        return self._credit > 0
+
+    def _spend(self, seconds: float) -> None:
+        self._credit -= seconds
+
+
+class _CheckedMachine(StateMachine):
+    def __init__(
+        self,
+        state: State,
+        report: Callable[[str], None],
+        has_time: Callable[[], bool],
+        spend: Callable[[float], None],
+    ) -> None:
+        super().__init__(state)
+        self._report_error, self._has_time, self._spend = report, has_time, spend
+        self._name = type(state).__name__
+        self._seen: set[type] = set()
+        self._last_saved: bytes | None = None
+        """The serialized state after the last entry, if that entry was checked."""
+        self._empty: Any = None
+        with suppress(TypeError):  # A state that holds a lock or a file can only be watched.
+            self._empty = deepcopy(state)
+
+    def restore(self, data: bytes, version: int = 0) -> None:
+        self._last_saved = None
+        super().restore(data, version)
+
+    def on_forced(self, forced_at: int) -> None:
+        self._last_saved = None
+        super().on_forced(forced_at)
+
+    def check_unchanged(self) -> None:
+        if self.program is not self.own:
+            return
+        saved, self._last_saved = self._last_saved, None
+        try:
+            self._last_saved = self.program.serializer.save()
+        except Exception as error:  # noqa: BLE001 - the user's code or values
+            changed = f"{self._name} ({error})"
+        else:
+            if saved is None or saved == self._last_saved or self._empty is None:
+                return
+            earlier = self._new_machine()
+            earlier.program.load(saved)
+            changed = difference(self.state, earlier.state, self._name) or ""
+        if changed and saved is not None and self.error is None:
+            self._report_error(
+                f"{changed}: it was changed outside a command, so only this member has the change. "
+                "Do not change the state in a view, or what `read` or `.state` returns: propose "
+                "a command, or change a copy"
+            )
+
+    def apply(self, data: bytes, *args: Any, **kwargs: Any) -> _Applied:
+        commands = self.commands_to_apply(decode_session_commands(data).commands)
+        kinds = set(map(type, commands))
+        is_exempt = kwargs.get("skipped") or self.program is not self.own
+        if is_exempt or (kinds <= self._seen and not self._has_time()):
+            self._last_saved = None
+            return super().apply(data, *args, **kwargs)
+        self._seen |= kinds
+        started = process_time()
+        self.check_unchanged()
+        before = None if self._last_saved is None else self.snapshot()
+        self._last_saved = None
+        # Observers may use clocks, so they are called afterwards.
+        later: list[Callable[[], None]] = []
+        observers, on_progress = (self.on_applied, self.on_failed), self.on_progress
+        self.on_applied, self.on_failed = (_postponed(one, later) for one in observers)
+        self.on_progress, failed_count = lambda: None, self.sessions.failed_count
+        try:
+            with Watch(type(self.state)) as watch:
+                applied = super().apply(data, *args, **kwargs)
+        finally:
+            self.on_applied, self.on_failed = observers
+            self.on_progress = on_progress
+        message = watch.error or self._check_restore()
+        if not message and before is not None and self._empty is not None:
+
+            def again(*, with_rollback: bool = False) -> str | None:
+                twin = self._new_machine(before)
+                if with_rollback:
+                    serializer = twin.program.serializer
+                    twin.program.rollback = Rollback(serializer, serializer.save())
+                try:
+                    outcomes = twin.apply(data, *args, **kwargs)[2]
+                except RaftError as error:
+                    return str(error)
+                return self._differs(twin, commands, applied[2], outcomes)
+
+            message = _check_repeatable(again, watch)
+            may_be_partial = self.own.rollback is None and self.sessions.failed_count > failed_count
+            if not message and may_be_partial and (found := again(with_rollback=True)):
+                message = (
+                    f"{found} with a rollback: {self._name} declares rollback = False, but was "
+                    "changed before an exception. Check first, or remove the declaration"
+                )
+        self._spend(process_time() - started)
+        for call in later:
+            call()
+        if message:
+            names = ", ".join(dict.fromkeys(type(command).__name__ for command in commands))
+            self._report_error(f"{message} (at {f'the command {names}' if names else 'a timer'})")
+        return applied
+
+    def _new_machine(self, snapshot: bytes | None = None) -> StateMachine:
+        machine = StateMachine(deepcopy(self._empty))
+        machine.quota_bytes = self.quota_bytes
+        if snapshot is not None:
+            machine.restore(snapshot, self.version)
+        return machine
+
+    def _check_restore(self) -> str | None:
+        """Return a message if the state does not survive a snapshot and restore."""
+        try:
+            self._last_saved = self.program.serializer.save()
+            if self._empty is None:
+                return None
+            restored = self._new_machine(self.snapshot())
+        except Exception as error:  # noqa: BLE001 - the user's code or values
+            self._last_saved = None
+            if isinstance(self.state, SnapshotState):
+                return f"{self._name} cannot restore its own snapshot: {error}"
+            where = unencodable_field(self.state, self._name)
+            return f"a value in {where} breaks its annotation, so it cannot be stored: {error}"
+        if found := self._state_differs(restored):
+            return (
+                f"{found} after a snapshot was restored. Keep all data in fields, and give each "
+                "value exactly the type of its annotation, such as 0.0 or float(n) for a float"
+            )
+        return None
+
+    def _state_differs(self, other: StateMachine) -> str | None:
+        # A State with its own ``snapshot`` may hold caches that it does not save.
+        if (
+            isinstance(self.state, SnapshotState)
+            and other.program.serializer.save() == self._last_saved
+        ):
+            return None
+        return difference(self.state, other.state, self._name)
+
+    def _differs(
+        self,
+        twin: StateMachine,
+        commands: Sequence[Any],
+        outcomes: Sequence[Outcome],
+        others: Sequence[Outcome],
+    ) -> str | None:
+        """Return how ``twin`` differs after applying the same entry."""
+        if found := self._state_differs(twin):
+            return found
+        for command, one, other in zip(commands, outcomes, others, strict=True):
+            result, another = (_result(self, outcome, command) for outcome in (one, other))
+            if found := difference(result, another, "the result"):
+                return found
+        return difference(_timers(self), _timers(twin), "the timers")
+
+
+def check_migrate(kind: Any, data: object, version: int) -> str | None:
+    """Return why ``kind.migrate`` would convert this data differently on two members, or None."""
+
+    def run() -> object:
+        try:
+            return kind.migrate(deepcopy(data), version)
+        except Exception as error:  # noqa: BLE001 - failing on every member is deterministic
+            return type(error).__name__
+
+    with Watch(kind) as watch:
+        first = run()
+    return watch.error or _check_repeatable(lambda: difference(first, run(), "data"), watch)
+
+
+def _check_repeatable(again: Callable[[], str | None], watch: Watch) -> str | None:
+    """Return why a second member would diverge, or None.
+
+    :param again: applies the entry to a fresh copy, and returns how that copy differs
+    """
+    with other_order(watch) as places:
+        is_same = not again()
+    # A restored set may already be in a different order. If that order is the exact reverse, the
+    # run above recreated the original order, and only the next run will differ.
+    if is_same and not places:
+        return None
+    if found := again():
+        for place in places if again() == found else ():
+            with other_order(watch, only=place):
+                if again() != found:
+                    return _set_order_error(place, found)
+        return (
+            f"{found} on a member that applies the same command after a restart. A command must "
+            "depend only on the fields, its arguments and its context, and two fields must not "
+            "share a list or another object that changes"
+        )
+    for place in () if is_same else places:
+        with other_order(watch, only=place):
+            if found := again():
+                return _set_order_error(place, found)
+    return None
+
+
+def _set_order_error(place: str, found: str) -> str:
+    return (
+        f"{place} depends on the order of a set, which differs between members: {found} in another "
+        "order. Use sorted(...), or keep the items in a list or a dict"
+    )
+
+
+def _postponed(
+    observer: Callable[..., None] | None, later: list[Callable[[], None]]
+) -> Callable[..., None] | None:
+    if observer is None:
+        return None
+    return lambda *arguments: later.append(partial(observer, *arguments))
+
+
+def _result(machine: StateMachine, outcome: Outcome, command: object) -> object:
+    try:
+        return machine.decode_result(outcome, command)
+    except RaftError as error:
+        return str(error)
+
+
+def _timers(machine: StateMachine) -> list[tuple[float, object]]:
+    timers = machine.timeline.timers.values()
+    return [(timer.when, machine.commands_to_apply((timer.command,))) for timer in timers]

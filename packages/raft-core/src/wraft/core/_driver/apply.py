@@ -1,0 +1,201 @@
+"""Applies committed commands, and detects which of a peer's proposals were already applied."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from copy import deepcopy
+
+from msgspec import Struct
+
+from wraft.core._consensus.configuration import decode_configuration
+from wraft.core._consensus.effects import Applied, ApplyFailed, Input
+from wraft.core._consensus.log import Snapshot
+from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.remote_clients import RemoteClients
+from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import (
+    COMMAND,
+    CONFIGURATION,
+    SKIPPED,
+    Entry,
+    Index,
+    NodeId,
+    RequestId,
+    begins_generation,
+)
+from wraft.core._wire.messages import EXPIRED, Answer, Forward
+from wraft.core.errors import MissingRelease, RaftError, StateFailed, UnsupportedVersion
+
+
+class Applier(Struct, frozen=True):
+    """Applies snapshots and committed entries, and delivers the results to their proposers.
+
+    If something cannot be applied, it sets ``StateMachine.error`` and ignores what follows.
+    """
+
+    machine: StateMachine
+    proposals: Proposals
+    queue: DurableQueue
+    clients: RemoteClients
+    compaction: Compaction
+    clock: Callable[[], float]
+    put: Callable[[Input], None]
+    """Queues an input for the next step: results for other members, or a proposal to retry."""
+
+    def install(self, snapshot: Snapshot) -> None:
+        """Replace the state, which may get this member past an entry that it could not apply."""
+        machine = self.machine
+        machine.error = machine.replay_error = None
+        machine.stuck_entry = machine.missing_release = 0
+        try:
+            install(snapshot, machine)
+        except UnsupportedVersion as error:
+            self._stop(0, str(error), error)
+        else:
+            self.proposals.on_snapshot_installed()
+            self.queue.on_snapshot_installed()
+            self.clients.on_snapshot_installed()
+
+    def apply(  # noqa: C901, PLR0912 - the hot path: no more calls
+        self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
+    ) -> None:
+        """Apply entries. ``proposers`` is ``Output.resolved``."""
+        machine, clock = self.machine, self.clock
+        remote: list[tuple[NodeId, Answer]] = []
+        for entry in entries:
+            try:
+                if entry.kind != COMMAND and entry.kind != SKIPPED:  # noqa: PLR1714 - builds no tuple
+                    _apply_configuration(entry, machine)
+                    continue
+                started = clock()
+                client, first, outcomes = _apply_commands(entry, machine)
+            except (UnsupportedVersion, StateFailed) as error:
+                self._stop(
+                    entry.index - 1, f"entry {entry.index} cannot be applied: {error}", error
+                )
+                machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
+                break
+            # In development each edit replays the log, which a snapshot would prevent.
+            if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
+                self.compaction.on_slow_entry(seconds, len(outcomes))
+            if seconds > ORDINARY_SECONDS or entry is not entries[-1]:
+                machine.on_progress()
+            if client == self.proposals.client:
+                count = machine.sessions.command_count
+                if again := self.proposals.on_applied(first, outcomes, entry.data, count):
+                    self.put(again)
+            elif client in self.queue.clients:
+                self.queue.on_applied(first, outcomes, entry.data)
+            elif client in self.clients.connected:
+                count = machine.sessions.command_count
+                self.clients.on_applied(client, first, outcomes, entry.data, count)
+            elif entry.index in proposers:
+                origin, first = proposers[entry.index]
+                for request, outcome in enumerate(outcomes, first):
+                    if outcome.status != EXPIRED:
+                        remote.append((origin, Answer(request, outcome.status, outcome.data)))
+        if remote:
+            self.put(Applied(tuple(remote)))
+        if machine.program is not machine.own and entries:
+            self._update_state(entries[-1].index)
+
+    def _update_state(self, applied: Index) -> None:
+        try:
+            self.machine.update_state()
+        except UnsupportedVersion as error:
+            if self.machine.error is None:
+                self._stop(applied, str(error), error)
+
+    def _stop(self, applied: Index, message: str, error: RaftError) -> None:
+        self.machine.error = message
+        self.machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
+        self.put(ApplyFailed(applied))
+
+
+def install(snapshot: Snapshot, machine: StateMachine) -> None:
+    """:raises UnsupportedVersion: the snapshot cannot be read"""
+    machine.restore(snapshot.data, snapshot.configuration.state_version)
+    machine.quota_bytes = snapshot.configuration.quota_bytes
+
+
+def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
+    """Reapply entries whose results the clients and observers have already received.
+
+    Call ``StateMachine.update_state`` afterwards.
+
+    :raises UnsupportedVersion, StateFailed: an entry cannot be applied
+    """
+    observers = machine.on_applied, machine.on_failed
+    machine.on_applied = machine.on_failed = None
+    try:
+        for entry in entries:
+            if entry.kind in (COMMAND, SKIPPED):
+                _apply_commands(entry, machine)
+            else:
+                _apply_configuration(entry, machine)
+    finally:
+        machine.on_applied, machine.on_failed = observers
+
+
+def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachine:
+    """Return a copy of ``machine`` with these entries, up to the first that cannot be applied."""
+    copy = StateMachine(deepcopy(machine.state))
+    copy.restore(machine.snapshot(), machine.version)
+    copy.quota_bytes = machine.quota_bytes
+    for count, entry in enumerate(entries):
+        try:
+            apply_again([entry], copy)
+            copy.update_state()
+        except (UnsupportedVersion, StateFailed):  # It may have been partly applied.
+            return apply_to_copy(entries[:count], machine)
+    return copy
+
+
+def _apply_commands(entry: Entry, machine: StateMachine) -> tuple[str, int, list[Outcome]]:
+    machine.applying[0] = entry.index
+    try:
+        return machine.apply(entry.data, entry.time / 1e6, skipped=entry.kind == SKIPPED)
+    finally:
+        machine.applying[0] = 0
+
+
+def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
+    """Apply a configuration's state version, release and quota, and any new generation."""
+    if entry.kind == CONFIGURATION:
+        configuration = decode_configuration(entry.data)
+        machine.use_version(configuration.state_version)
+        machine.use_release(configuration.release)
+        machine.quota_bytes = configuration.quota_bytes
+        machine.timeline.cluster = configuration.cluster
+        if begins_generation(entry.term):
+            machine.on_forced(configuration.forced_at)
+
+
+def split_forwarded(
+    message: Forward, machine: StateMachine
+) -> tuple[Forward, list[Answer], dict[RequestId, UnsupportedVersion]]:
+    """Split a peer's proposals into new ones, answers to duplicates, and errors.
+
+    A proposal yields an error if this member could not apply it, even though its proposer did not
+    declare that it needs a newer version of the state.
+    """
+    new = []
+    answers = []
+    errors = {}
+    for proposal in message.proposals:
+        if proposal.state_version > machine.supported_version:
+            new.append(proposal)  # The leader rejects it.
+            continue
+        try:
+            outcomes = machine.known_outcomes(proposal.data)
+        except UnsupportedVersion as error:
+            errors[proposal.request] = error
+            continue
+        if outcomes is None:
+            new.append(proposal)
+            continue
+        for request, outcome in enumerate(outcomes, proposal.request):
+            answers.append(Answer(request, outcome.status, outcome.data))
+    is_new = len(new) == len(message.proposals)
+    return message if is_new else Forward(tuple(new)), answers, errors

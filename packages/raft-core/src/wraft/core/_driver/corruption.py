@@ -1,0 +1,553 @@
+"""Members compare digests of their states, and a member that differs adopts the cluster's.
+
+Raft gives all members the same log, but their states can still diverge if ``apply`` is
+nondeterministic or a program modifies its replica. Following etcd, we call such a member corrupt.
+It continues to store entries, vote and lead.
+
+**Rounds.** Some time after a change, the leader announces the last entry in its log. Each member
+sends its digest once it has applied exactly that entry, and the leader sends everyone its verdict
+(``judge``). Any message may be lost, so the leader repeats rounds with backoff until one completes
+without finding a difference. It then stays quiet until the next change. After a tie, each member
+also says whether its log reproduces its state, which exposes a change made outside a command.
+
+**Replays.** Each member also records its digests in its own journal, and checks its replay against
+the latest one when it starts. If they differ, nobody knows which is right, so the member has no say
+in rounds, serves no clients and takes no snapshot, which would replace the log. It still applies
+entries and leads, because the others may need it. This lasts until it is repaired by a member
+without that doubt, or an operator accepts its state.
+
+**Repairs.** A corrupt member serves no linearizable reads and takes no snapshot. It fetches a
+correct member's state (``_driver.state_copies``), passes its own to ``keep``, restores the copy,
+and reapplies the later entries from its own log. It then takes an ordinary snapshot. The log, term
+and vote never change, so after a crash the journal has either the old snapshot or the new one. If
+it has the old one, the next round detects the corruption again.
+
+``docs/explanation/corruption.md`` explains the design. This module does no I/O.
+"""
+
+import logging
+from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from math import inf
+from typing import Final
+
+from msgspec import Struct
+
+from wraft.core._consensus.state import RaftState
+from wraft.core._driver.apply import apply_again, install
+from wraft.core._driver.state_copies import StateCopies
+from wraft.core._driver.timer_queue import Timed
+from wraft.core._state_machine.digest import Digest, is_compared
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import Index, NodeId, Term
+from wraft.core._wire.messages import (
+    DigestMessage,
+    DigestReply,
+    DigestRequest,
+    DigestVerdict,
+    StateChunk,
+)
+from wraft.core._wire.records import DigestRecord
+from wraft.core.errors import StateFailed, UnsupportedVersion
+
+_log = logging.getLogger("wraft.core")
+
+_BYTES_PER_SECOND: Final = 50_000
+"""Large states are compared rarely: a 30 MB state every ten minutes."""
+_TIME_FRACTION: Final = 0.005
+"""The maximum fraction of its time that the leader spends on digests."""
+_MAX_DOUBLINGS: Final = 5
+"""Caps the backoff of ``Config.compare_interval`` between repeated rounds at about a minute."""
+_MAX_REPAIR_DOUBLINGS: Final = 8
+"""Caps the backoff between repairs of one member at about eight minutes."""
+
+
+class Mismatch(Struct, frozen=True):
+    """The states of these members differed from another's after entry ``last_index``.
+
+    The cause is an entry at or after ``first_index``, or a direct change to a state in that period.
+    """
+
+    members: tuple[NodeId, ...]
+    first_index: Index
+    last_index: Index
+
+    def __str__(self) -> str:
+        return f"the state of {', '.join(self.members)} came to differ at {self.entries}"
+
+    @property
+    def entries(self) -> str:
+        """The range in words: "one of the entries 4 to 9"."""
+        if self.first_index == self.last_index:
+            return f"entry {self.last_index}"
+        return f"one of the entries {self.first_index} to {self.last_index}"
+
+
+class Comparison(Struct, frozen=True):
+    """What a member knows from comparing its state with those of the others."""
+
+    agreed_index: Index = 0
+    """The latest entry after which this member's state matched another's, or 0."""
+    corrupt_members: tuple[NodeId, ...] = ()
+    """The members whose states currently differ. They serve no linearizable reads."""
+    mismatch: Mismatch | None = None
+    """The latest mismatch since this member started. It outlives the repair, as does its cause."""
+    repairs: int = 0
+    """How many times this member has adopted the cluster's state since it started."""
+    error: str | None = None
+    """What prevents this member's state from being compared or repaired, or None."""
+    replay_differs: bool = False
+    """Whether ``Status.state.error`` says that the replay differed from the recorded digest."""
+
+
+class CorruptState(Struct, frozen=True):
+    """The state that a member had before it adopted the cluster's."""
+
+    data: bytes
+    """Its snapshot. During ``keep``, ``Node.state`` is still this state too."""
+    index: Index
+    """The last entry that it has applied."""
+    mismatch: Mismatch
+
+
+def judge(
+    replies: Mapping[NodeId, DigestReply],
+    voters: AbstractSet[NodeId],
+    leader: NodeId,
+    *,
+    is_complete: bool,
+) -> list[NodeId]:
+    """Of members with comparable digests, return those that have the correct state.
+
+    It is the one held by the most voters, then by the most members, then one that a log reproduces.
+    A tie has no winner until the evidence is complete. Then the leader wins, or else the lowest id.
+    """
+    groups: dict[bytes, list[NodeId]] = {}
+    for member in sorted(replies):
+        groups.setdefault(replies[member].digest, []).append(member)
+
+    def weight(group: list[NodeId]) -> tuple[int, int, bool]:
+        return len(voters & set(group)), len(group), any(replies[one].reproduced for one in group)
+
+    most = max(map(weight, groups.values()))
+    best = [group for group in groups.values() if weight(group) == most]
+    return max(best, key=lambda group: leader in group) if is_complete or len(best) == 1 else []
+
+
+class _Round(Struct):
+    """A round that this member leads."""
+
+    request: DigestRequest
+    asked: frozenset[NodeId]
+    replies: dict[NodeId, DigestReply] = {}
+
+
+class CorruptionCheck(Timed):
+    """One member's part in the rounds, and its repair.
+
+    :param recorded: the latest digest in the journal
+    :param transmit: sends a message immediately
+    :param record: writes the digest after an entry to the journal
+    :param on_corrupt: called with the reason when this member must stop serving reads
+    """
+
+    def __init__(
+        self,
+        raft: RaftState,
+        machine: StateMachine,
+        copies: StateCopies,
+        *,
+        recorded: DigestRecord | None,
+        transmit: Callable[[NodeId, DigestMessage], None],
+        record: Callable[[Index, Digest], None],
+        clock: Callable[[], float],
+        on_corrupt: Callable[[str], None],
+    ) -> None:
+        # Code under development replays whatever it finds.
+        self._expected = None if machine.releases.is_draft else recorded
+        """What the replay must reproduce, until the first step has checked it."""
+        self.stop_at: Index = 0 if self._expected is None else self._expected.index
+        """Unless this is 0, call ``on_reached`` when the state has applied exactly this entry."""
+        self.refusal: str | None = None
+        """Why this member serves no linearizable reads, or None."""
+        self.copy: StateChunk | None = None
+        """The cluster's state. While it is set, call ``repair`` after each step."""
+        self.keep: Callable[[CorruptState], None] = lambda _: None
+        """Saves the state that a repair replaces. If it raises, the repair is abandoned."""
+        self.corrupt_members: tuple[NodeId, ...] = ()
+        self.mismatch: Mismatch | None = None
+        self.repairs = 0
+        self.error: str | None = None
+        if not is_compared(machine.state):
+            name = type(machine.state).__name__
+            self.error = f"{name} has its own snapshot(), so it needs a method compared()"
+        self._raft = raft
+        self._machine = machine
+        self._copies = copies
+        self._transmit = transmit
+        self._record = record
+        self._clock = clock
+        self._on_corrupt = on_corrupt
+        self._interval = raft.config.compare_interval
+        self._agreed_index: Index = 0
+        self._request: DigestRequest | None = None
+        """The latest round in which this member was asked."""
+        self._has_answered = False
+        """Whether its digest in that round is of the current state and awaits a verdict."""
+        self._replayed: Mismatch | None = None
+        """The entries that ``StateMachine.replay_error`` refers to."""
+        self._recorded = b""
+        """The value of the latest recorded digest."""
+        self._hashed_index: Index = 0
+        self._hashed_at = raft.now
+        self._pause = 0.0
+        """The minimum seconds between digests, based on the cost of the latest one."""
+        self._is_repairing = False
+        self._repaired_at = -inf
+        self._attempts = 0
+        """The number of repairs in quick succession."""
+        # As a leader.
+        self._round: _Round | None = None
+        self._rounds = 0
+        self._repetitions = 0
+        self._breaks_tie = False
+        self._has_changed = False
+        """Whether something has changed since the latest round began, so that another is due."""
+
+    @property
+    def _snapshot_index(self) -> Index:
+        return 0 if self._raft.snapshot is None else self._raft.snapshot.index
+
+    def comparison(self) -> Comparison:
+        return Comparison(
+            self._agreed_index,
+            self.corrupt_members,
+            self.mismatch,
+            self.repairs,
+            self.error,
+            replay_differs=self._machine.error is None and self._machine.replay_error is not None,
+        )
+
+    def on_message(self, peer: NodeId, message: DigestMessage) -> None:
+        """Handle a message. Call this between steps, when the state is up to date."""
+        raft = self._raft
+        if message.leader_term != raft.term:
+            return
+        if isinstance(message, DigestReply):
+            self._on_reply(peer, message)
+        elif peer != raft.leader:
+            return
+        elif isinstance(message, DigestRequest):
+            self._on_request(message)
+        else:
+            self._on_verdict(message)
+
+    def _send(self, member: NodeId, message: DigestMessage) -> None:
+        if member == self._raft.node_id:
+            self.on_message(member, message)
+        else:
+            self._transmit(member, message)
+
+    # --- the leader ------------------------------------------------------------------------------
+
+    def on_change(self, now: float) -> None:
+        """Schedule a round, because entries were applied or the connected peers changed."""
+        if not self._has_changed and self._raft.leadership is not None:
+            self._has_changed = True
+            if self._round is None:
+                self.wake_by(now + self._interval)
+
+    def due(self, now: float) -> None:
+        """End a round that some members have not answered, or begin the next one."""
+        if now < self.deadline:
+            return
+        raft = self._raft
+        if raft.leadership is None:
+            self.deadline, self._round, self._has_changed = inf, None, False
+        elif self._round is not None:
+            self._end_round(self._round)
+        else:
+            stored = 0 if raft.snapshot is None else len(raft.snapshot.data)
+            self.wake_at(self._hashed_at + max(self._pause, stored / _BYTES_PER_SECOND))
+            if now >= self.deadline:
+                self._begin_round(now)
+
+    def _begin_round(self, now: float) -> None:
+        raft = self._raft
+        self.deadline, self._has_changed = inf, False
+        asked = (raft.configuration.replicas & raft.connected) | {raft.node_id}
+        self._rounds += 1
+        # No member has applied more than this, and later entries follow the request.
+        request = DigestRequest(raft.term, self._rounds, raft.log.last_index, self._breaks_tie)
+        self.wake_at(now + 2 * self._interval + self._pause / 10)
+        self._round = _Round(request, asked)
+        for member in sorted(asked - {raft.node_id}):
+            self._transmit(member, request)
+        self._on_request(request)
+
+    def _on_reply(self, member: NodeId, reply: DigestReply) -> None:
+        current = self._round
+        if current is not None and _round_of(reply) == _round_of(current.request):
+            if member in current.asked:
+                current.replies[member] = reply
+            if len(current.replies) == len(current.asked):
+                self._end_round(current)
+
+    def _end_round(self, ended: _Round) -> None:
+        raft, replies = self._raft, ended.replies
+        self._round = None
+        voters = raft.configuration.all_voters & raft.configuration.replicas
+        is_complete = ended.request.breaks_tie and voters | ended.asked <= replies.keys()
+        programs: dict[bytes, dict[NodeId, DigestReply]] = {}
+        for member, reply in replies.items():
+            if reply.digest:
+                programs.setdefault(reply.layout, {})[member] = reply
+        judged = {
+            layout: judge(group, voters, raft.node_id, is_complete=is_complete)
+            for layout, group in programs.items()
+        }
+        winners = {one: judged[reply.layout] for one, reply in replies.items() if reply.digest}
+        corrupt = tuple(sorted(one for one, right in winners.items() if right and one not in right))
+        tied = tuple(sorted(one for one, right in winners.items() if not right))
+        agreed = min((replies[member].agreed_index for member in corrupt + tied), default=0)
+        self._breaks_tie = bool(tied or (corrupt and self._breaks_tie))
+        term, number = _round_of(ended.request)
+        # A member whose replay differs has no digest and warns. Any healthy member can repair it.
+        healthy = {one for one, reply in replies.items() if reply.digest or not reply.warns}
+        sources = sorted(healthy.difference(corrupt, tied))
+        for member, reply in sorted(replies.items()):
+            right = winners.get(member, sources if reply.warns else [])
+            self._send(member, DigestVerdict(term, number, tuple(right), corrupt, agreed, tied))
+        # Verdicts can be lost, so repeat the round while any member still reports corruption.
+        warns = corrupt or tied or any(reply.warns for reply in replies.values())
+        is_settled = len(replies) == len(ended.asked) and not warns
+        wait = self._interval * 2 ** min(self._repetitions, _MAX_DOUBLINGS)
+        self._repetitions = 0 if is_settled else self._repetitions + 1
+        if tied and not ended.request.breaks_tie:
+            self.wake_at(self._clock())  # A snapshot would destroy the evidence.
+        elif self._has_changed:
+            self.wake_at(self._clock() + self._interval)
+        else:
+            self.wake_at(inf if is_settled else self._clock() + wait)
+
+    # --- every member ----------------------------------------------------------------------------
+
+    def on_reached(self, index: Index) -> None:
+        """Handle the state after entry ``index``, which was ``stop_at``."""
+        expected, self._expected = self._expected, None
+        if expected is not None and expected.index == index:
+            self._check_replay(expected)
+        self._answer()
+
+    def _check_replay(self, expected: DigestRecord) -> None:
+        raft, machine = self._raft, self._machine
+        if machine.release and machine.releases.is_amended_after(machine.release):
+            return
+        if (digest := self._digest(expected.index)) is None:
+            return
+        if fields := digest.differences(expected.parts, expected.failed_count):
+            first = self._snapshot_index + 1
+            self._replayed = Mismatch((raft.node_id,), first, expected.index)
+            machine.replay_error = (
+                f"replaying entries {first} to {expected.index} does not reproduce the state that "
+                f"this member had (it differs in: {', '.join(fields)}). A command was edited or is "
+                "not deterministic, or other code modified the State. The log is intact: start the "
+                "program that wrote it, or accept the new state with `wraft snapshot "
+                "--accept-replay` or `Admin.take_snapshot(accept_replay=True)`"
+            )
+            _log.error("member %s: %s", raft.node_id, machine.replay_error)
+
+    def record_before_stop(self) -> None:
+        """Record the changes since the latest round. Call this between steps."""
+        if self._interval < inf and self._raft.applied_index > self._hashed_index:
+            self._record_digest(self._raft.applied_index)
+
+    def _on_request(self, request: DigestRequest) -> None:
+        if self._request is not None and _round_of(request) <= _round_of(self._request):
+            return
+        self._request, self._has_answered = request, False
+        applied = self._raft.applied_index
+        self.stop_at = request.index if request.index >= applied else 0
+        if request.index == applied or self._machine.error is not None:
+            self._answer()
+
+    def _answer(self) -> None:
+        """Send the digest of the state, which has applied ``stop_at`` and nothing after it."""
+        request, raft = self._request, self._raft
+        self.stop_at = 0
+        if request is None or request.leader_term != raft.term or raft.leader is None:
+            return
+        digest = self._record_digest(request.index)
+        layout, value = (digest.layout, digest.value) if digest and digest.has_state else (b"", b"")
+        self._has_answered = True
+        warns = bool(self.corrupt_members or self._machine.replay_error)
+        same = request.breaks_tie and bool(value) and self._replay(request.index) == value
+        reply = DigestReply(*_round_of(request), layout, value, self._agreed_index, warns, same)
+        self._send(raft.leader, reply)
+
+    def _replay(self, index: Index) -> bytes | None:
+        """Return the digest of a new State, which no other code has seen, after this entry."""
+        snapshot, started = self._raft.snapshot, self._clock()
+        try:
+            twin = StateMachine(type(self._machine.state)())
+            if snapshot is not None:
+                install(snapshot, twin)
+            apply_again(self._raft.log.slice(self._snapshot_index + 1, index + 1), twin)
+            return twin.digest().value
+        except Exception:  # noqa: BLE001 - the user's code, such as a constructor with arguments
+            return None
+        finally:
+            self._pause += (self._clock() - started) / _TIME_FRACTION
+
+    def _record_digest(self, index: Index) -> Digest | None:
+        """Record and return the digest of the state, which has applied exactly this entry."""
+        machine = self._machine
+        # A newer program's additions are not in use yet, and an older one's snapshot lacks them.
+        is_ahead = machine.version < machine.supported_version
+        if is_ahead or machine.replay_error or (digest := self._digest(index)) is None:
+            return None
+        is_needed = machine.sessions.command_count and not machine.releases.is_draft
+        if is_needed and digest.value != self._recorded:
+            self._recorded = digest.value
+            self._record(index, digest)
+        return digest
+
+    def _digest(self, index: Index) -> Digest | None:
+        machine, self._hashed_index = self._machine, index
+        if machine.error is not None:
+            return None
+        started, size = self._clock(), 0
+        try:
+            digest = machine.digest()
+        except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
+            self._report(f"the state has no digest: {type(error).__name__}: {error}")
+            return None
+        else:
+            size = digest.size
+            if self.refusal is None and digest.has_state:
+                self.error = None
+            return digest
+        finally:
+            self._hashed_at = self._clock()
+            seconds = self._hashed_at - started
+            self._pause = max(size / _BYTES_PER_SECOND, seconds / _TIME_FRACTION)
+            if seconds > self._raft.config.election_timeout / 2:
+                _log.warning(
+                    "member %s was blocked for %.1f s while computing a digest, which can cause "
+                    "an election: make the state smaller, or raise the election timeout",
+                    self._raft.node_id,
+                    seconds,
+                )
+
+    def _on_verdict(self, verdict: DigestVerdict) -> None:
+        request, own = self._request, self._raft.node_id
+        if request is None or _round_of(verdict) != _round_of(request) or not self._has_answered:
+            return
+        self._has_answered = False
+        corrupt = verdict.corrupt
+        if self._machine.replay_error:
+            self._fetch(verdict.right, verdict.round)
+        if own in verdict.right:
+            self.refusal = None
+            if len(verdict.right) > 1:
+                self._agreed_index = request.index
+        elif self.refusal is not None and own not in corrupt:
+            corrupt = (*corrupt, own)  # It had no digest this time.
+        is_new, self.corrupt_members = corrupt != self.corrupt_members, corrupt
+        if not (named := verdict.corrupt + verdict.tied):
+            return
+        agreed = self._agreed_index if own in corrupt else verdict.agreed_index
+        is_new |= self.mismatch is None or self.mismatch.members != named
+        self.mismatch = mismatch = Mismatch(named, min(agreed + 1, request.index), request.index)
+        if is_new:
+            _log.error(
+                "member %s: %s. Either apply is not deterministic, or something else has changed "
+                "a state",
+                own,
+                mismatch,
+            )
+        if own in verdict.corrupt:
+            self.refusal = (
+                f"this member's state differs from the cluster's, since {mismatch.entries}: "
+                "read at another member, or when this one has taken the cluster's state"
+            )
+            self._on_corrupt(self.refusal)
+            self._fetch(verdict.right, verdict.round)
+
+    def _report(self, error: str) -> None:
+        if error != self.error:
+            self.error = error
+            _log.error("member %s: %s", self._raft.node_id, error)
+
+    # --- the repair ------------------------------------------------------------------------------
+
+    def _fetch(self, right: Sequence[NodeId], number: int) -> None:
+        """Request the cluster's state, with backoff if this member keeps diverging."""
+        raft, now = self._raft, self._clock()
+        sources = [member for member in right if member in raft.connected]
+        waited = (now - self._repaired_at) / self._interval
+        if waited > 2 ** (_MAX_REPAIR_DOUBLINGS + 1):
+            self._attempts = 0
+        is_early = waited < 2 ** min(self._attempts, _MAX_REPAIR_DOUBLINGS)
+        if self._is_repairing or is_early or not sources:
+            return
+        self._is_repairing = True
+        self._copies.fetch(
+            sources[number % len(sources)],
+            raft.rng.getrandbits(47),
+            newer_than=max(0, self._snapshot_index - 1),
+            timeout=raft.config.propose_timeout,
+            done=self._on_fetched,
+        )
+
+    def _on_fetched(self, copy: StateChunk | None) -> None:
+        if copy is not None and copy.index:
+            self.copy = copy
+        else:
+            self._is_repairing = False  # The next verdict tries again.
+
+    def repair(self) -> bool:
+        """Adopt ``copy`` once this member has applied that far. Return whether the state changed.
+
+        :raises UnsupportedVersion: the state is lost, because it cannot restore its own snapshot
+        """
+        raft, machine, copy = self._raft, self._machine, self.copy
+        mismatch = self._replayed if machine.replay_error else self.mismatch
+        is_needed = (self.refusal or machine.replay_error) and machine.error is None
+        if copy is None or (is_needed and copy.index > raft.applied_index):
+            return False
+        self.copy, self._is_repairing = None, False
+        if not is_needed or mismatch is None or self._snapshot_index > copy.index:
+            return False
+        self._repaired_at = self._clock()
+        self._attempts += 1
+        try:
+            own, version, quota = machine.snapshot(), machine.version, machine.quota_bytes
+            data = machine.state_in(own)
+            self.keep(CorruptState(data, raft.applied_index, mismatch))
+        except Exception as error:  # noqa: BLE001 - the user's code
+            self._report(f"its state is not replaced, because no copy of it can be kept: {error}")
+            return False
+        then = next(each for at, each in reversed(raft.configurations) if at <= copy.index)
+        try:
+            machine.restore(copy.data, then.state_version)
+            machine.quota_bytes = then.quota_bytes
+            apply_again(raft.log.slice(copy.index + 1, raft.applied_index + 1), machine)
+            machine.update_state()
+        except (UnsupportedVersion, StateFailed) as error:
+            machine.restore(own, version)
+            machine.quota_bytes = quota
+            self._report(f"it cannot take the cluster's state: {error}")
+            return False
+        self.mismatch = mismatch
+        self.repairs += 1
+        self.refusal = self.error = machine.replay_error = None
+        self.corrupt_members = tuple(each for each in self.corrupt_members if each != raft.node_id)
+        self._agreed_index, self._has_answered = copy.index, False
+        _log.warning("member %s has taken the cluster's state instead of its own", raft.node_id)
+        return True
+
+
+def _round_of(message: DigestMessage) -> tuple[Term, int]:
+    """Return what identifies the round of a message. Later rounds have higher values."""
+    return message.leader_term, message.round

@@ -1,0 +1,421 @@
+"""Commands that wait for a majority, survive restarts, and are applied in order, exactly once.
+
+A command is persisted when it is added, and removed once this member has applied it.
+
+- **Ordering.** Commands share batches, and only one batch is in flight. Otherwise the network could
+  lose the command that adds an item, and a command that changes the item would arrive first.
+- **Deduplication.** A command is stored with its client and sequence number, and gets its
+  ``proposed_at`` stored before it is first proposed, so ``_state_machine.sessions`` recognizes a
+  duplicate even after a restart. Each incarnation is a new client, so that a crash that loses the
+  last records cannot cause a number to be reused for another command.
+- **A restart or a snapshot** can hide a batch's result, so the result is looked up in this member's
+  own sessions. A command completes as soon as the state includes it, even without a leader;
+  otherwise a page would show it twice. If the session has expired, it is impossible to tell whether
+  it was applied, and the caller must decide (``OutcomeUnknown``).
+- **An update** can remove or change a command, which is then refused unless already applied.
+- **Without a majority**, nothing is proposed, because a member must first have applied an entry
+  from its leader's term. A command that waited for a year thus gets a fresh ``proposed_at`` and
+  cannot expire.
+
+A refused command stays in the queue with its error until it is discarded, without blocking later
+commands. The caller supplies the time.
+
+The queue shares only its limits with ``Proposals``, which numbers a single client's commands, keeps
+many batches in flight, and gives up after a timeout.
+"""
+
+import logging
+from collections.abc import Callable, Iterable, Sequence
+from math import inf
+from typing import Any, Final, TypeAlias
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core._config import MAX_PENDING, Config
+from wraft.core._consensus.effects import Proposed
+from wraft.core._consensus.raft import Raft
+from wraft.core._driver.proposals import max_batch_bytes, require_proposable
+from wraft.core._driver.timer_queue import Timed
+from wraft.core._state_machine.sessions import (
+    COMMAND_OVERHEAD,
+    Outcome,
+    SessionCommands,
+    Sessions,
+    encode_session_commands,
+)
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import RequestId
+from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    OutcomeUnknown,
+    Overloaded,
+    RaftError,
+    StorageFailed,
+    UnsupportedVersion,
+    command_failure,
+)
+from wraft.core.interfaces import QueueStorage
+
+Done: TypeAlias = Callable[[Any], None]
+"""Called once with the result or a ``RaftError``. Its exceptions are logged."""
+
+_log = logging.getLogger("wraft.core")
+
+
+class _Record(Struct, frozen=True, array_like=True):
+    """A stored command."""
+
+    client: str
+    sequence: RequestId
+    command: bytes
+    state_version: int
+    proposed_at: int | None = None
+    """None if it was never proposed."""
+    refusal: Outcome | None = None
+    sender: str = ""
+    """As in ``SessionCommands``; "" for the member that proposes it."""
+
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode: Final = MsgpackDecoder(_Record).decode
+_decode_plain: Final = MsgpackDecoder(Any).decode
+_OBSOLETE: Final = Outcome(FAILED, b"Refused: this version of the program lacks this command")
+
+
+class QueuedCommand:
+    """A command in the queue, possibly from before a restart."""
+
+    __slots__ = ("command", "done", "error", "is_obsolete", "key", "record")
+
+    def __init__(self, key: int, record: _Record, command: Any, *, obsolete: bool = False) -> None:
+        self.command = command
+        self.is_obsolete = obsolete
+        """Whether an earlier program added it and this one cannot decode it. If so, ``command`` is
+        plain data."""
+        self.error = None if record.refusal is None else _error(record, record.refusal)
+        """Why it was refused, or None while it is pending. A refused command is never retried."""
+        self.done: Done | None = None
+        """Called when the command completes. Set it for commands from before a restart."""
+        self.key = key
+        self.record = record
+        """``key`` and ``record`` are private to ``DurableQueue``."""
+
+    @property
+    def was_proposed(self) -> bool:
+        """Whether another member may have applied it already."""
+        return self.record.proposed_at is not None
+
+    def outcome_in(self, sessions: Sessions) -> Outcome | None:
+        """Return its outcome, if the state with these sessions is known to include it."""
+        outcome = sessions.find_outcomes(_session_commands([self], "")).get(self.record.sequence)
+        return None if outcome is None or outcome.status == EXPIRED else outcome
+
+
+class DurableQueue(Timed):
+    """The queue of one incarnation of a member.
+
+    :param storage: holds the commands of earlier incarnations
+    :param client: unique among all clients that ever existed
+    :param first: the first sequence number; random, as in ``Proposals``
+    :param sender: the id of the member
+    """
+
+    def __init__(
+        self,
+        storage: QueueStorage,
+        machine: StateMachine,
+        config: Config,
+        *,
+        client: str,
+        first: RequestId,
+        sender: str = "",
+    ) -> None:
+        self.clients = {client}
+        """The clients of the stored commands, and that of this incarnation."""
+        self.commands: dict[int, QueuedCommand] = {}
+        """All commands in order, by their keys in the storage."""
+        self._storage = storage
+        self._machine = machine
+        self._config = config
+        self._client = client
+        self._sender = sender
+        self._next_sequence = first
+        self._next_key = 0
+        self._proposed: Proposed | None = None
+        """The batch in flight."""
+        self._in_flight: dict[RequestId, QueuedCommand] = {}
+        """Its commands that have no result yet."""
+        self._load()
+        # A tab that thaws after another has taken over may still delete commands that it has
+        # applied. Incarnations never reuse keys, so that this cannot hit a newer command.
+        self._next_key += first % 2**32
+
+    def _load(self) -> None:
+        for key, data in sorted(self._storage.items()):
+            self._next_key = key + 1
+            try:
+                record = _decode(data)
+                self.commands[key] = self._read(key, record)
+            except (UnsupportedVersion, msgspec.DecodeError) as error:
+                # Leave it in the storage, because a newer program can propose it.
+                _log.warning("a queued command cannot be read by this version: %s", error)
+                continue
+            self.clients.add(record.client)
+
+    def _read(self, key: int, record: _Record) -> QueuedCommand:
+        try:
+            return QueuedCommand(key, record, self._machine.decode_command(record.command))
+        except UnsupportedVersion:
+            if record.state_version > self._machine.supported_version:
+                raise
+            return QueuedCommand(key, record, _decode_plain(record.command), obsolete=True)
+
+    # --- commands ------------------------------------------------------------------------------
+
+    def add(self, command: Any, done: Done | None, sender: str = "") -> QueuedCommand:
+        """Store a command, for ``take`` to propose.
+
+        :param sender: the sender, if it is not this member
+        :raises Overloaded, TooLarge, StorageFailed, TypeError: the command was not added
+        """
+        data = self._machine.encode_command(command)
+        version = self._machine.version_needed_by(command)
+        record = _Record(self._client, self._next_sequence, data, version, sender=sender)
+        require_proposable(data, sender or self._sender)
+        if len(self.commands) >= MAX_PENDING:
+            raise Overloaded("queued commands", MAX_PENDING)
+        item = QueuedCommand(self._next_key, record, command)
+        item.done = done
+        try:
+            self._storage[item.key] = _encode(record)
+        except Exception as error:
+            raise StorageFailed(f"the storage refused the command: {error}") from error
+        self._next_key += 1
+        self._next_sequence += 1
+        self.commands[item.key] = item
+        return item
+
+    def discard(self, item: QueuedCommand) -> None:
+        """Remove a refused command. A pending command is left in the queue."""
+        if item.error is not None and self.commands.pop(item.key, None) is not None:
+            self._delete(item)
+
+    # --- to the log ----------------------------------------------------------------------------
+
+    def take(self, now: float, raft: Raft) -> list[Proposed]:
+        """Return the next batch, if none is in flight and a majority was recently reachable."""
+        if self._machine.awaits_release() or self._machine.error is not None:
+            return []  # Wait until this member's code is active and can apply the log.
+        while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
+            self.wake_at(now + self._config.retry_interval)
+            if batch[0].record.proposed_at is None and not self._store_proposed_at(batch):
+                break
+            commands = _session_commands(batch, self._sender)
+            known = self._machine.sessions.find_outcomes(commands)
+            if len(known) == len(batch):
+                self._end(zip(batch, known.values(), strict=True))
+                continue
+            if batch[0].is_obsolete:
+                self._end([(batch[0], _OBSOLETE)])
+                continue
+            self._in_flight = dict(zip(commands.sequences, batch, strict=True))
+            data = encode_session_commands(commands)
+            self._proposed = Proposed(commands.first, data, self._version_for(batch[0]))
+            return [self._proposed]
+        return []
+
+    def retry(self, now: float, raft: Raft) -> list[Proposed]:
+        """Return the batch in flight again, or the next one. Call this for each new leader."""
+        self.deadline = inf
+        if self._proposed is None:
+            return self.take(now, raft)
+        if raft.leader is None:
+            return []
+        self.wake_at(now + self._config.retry_interval)
+        return [self._proposed]
+
+    def _next_batch(self) -> list[QueuedCommand]:
+        """Return the first commands that can share an entry of the log."""
+        batch: list[QueuedCommand] = []
+        space = 0
+        for item in self.commands.values():
+            if item.error is not None:
+                continue
+            if not batch:
+                space = max_batch_bytes(self._config, item.record.sender or self._sender)
+            space -= len(item.record.command) + COMMAND_OVERHEAD
+            if batch and (
+                space < 0
+                or item.is_obsolete
+                or batch[0].is_obsolete
+                or self._version_for(item)
+                or self._version_for(batch[0])
+                or not _is_next(item.record, batch[0].record, len(batch))
+            ):
+                break
+            batch.append(item)
+        return batch
+
+    def _version_for(self, item: QueuedCommand) -> int:
+        """Return the version that a command needs if the cluster may lack it, otherwise 0."""
+        version = item.record.state_version
+        return version if version > self._machine.version else 0
+
+    def _store_proposed_at(self, batch: Sequence[QueuedCommand]) -> bool:
+        """Persist ``proposed_at`` before a batch's first attempt. Return whether it succeeded."""
+        proposed_at = self._machine.sessions.command_count
+        for item in batch:
+            item.record = replace(item.record, proposed_at=proposed_at)
+        if all(self._store(item) for item in batch):
+            return True
+        for item in batch:
+            item.record = replace(item.record, proposed_at=None)
+        return False
+
+    # --- results -------------------------------------------------------------------------------
+
+    def on_applied(self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes) -> None:
+        """Handle commands from one of ``clients`` that this member has applied.
+
+        :param attempt: the data of their entry
+        """
+        ended = []
+        for sequence, outcome in enumerate(outcomes, first):
+            item = self._in_flight.get(sequence)
+            if item is None:
+                continue  # It was applied before.
+            if outcome.status == EXPIRED:
+                if self._proposed is None or attempt != self._proposed.data:
+                    continue  # An earlier attempt. The latest one can still be applied.
+                # This member would know if it had been applied. Unchanged, it never will be.
+                item.record = replace(item.record, proposed_at=None)
+            else:
+                ended.append((item, outcome))
+            self._proposed = None
+        if self._proposed is None:
+            self._in_flight = {}
+        self._end(ended or self._find_applied())
+
+    def on_snapshot_installed(self) -> None:
+        """A snapshot replaced entries that this member did not apply."""
+        self._proposed = None
+        self._in_flight = {}
+        self._end(self._find_applied())
+
+    def _find_applied(self) -> list[tuple[QueuedCommand, Outcome]]:
+        """Return the pending commands that the state includes, unless a batch is in flight."""
+        found = []
+        for item in self.commands.values() if self._proposed is None else ():
+            if item.error is None:
+                if (outcome := item.outcome_in(self._machine.sessions)) is None:
+                    break
+                found.append((item, outcome))
+        return found
+
+    def on_superseded(self) -> None:
+        """The queue was copied with the journal, so the other copy may have proposed any of it.
+
+        A new member can still take the commands over. With the earliest ``proposed_at``, each is
+        either recognized as a duplicate, or ends as unknown if its session may have expired.
+        """
+        for item in self.commands.values():
+            if item.record.client != self._client:  # Otherwise it was added after the copy.
+                item.record = replace(item.record, proposed_at=0)
+                self._store(item)
+
+    def on_answers(self, answers: Iterable[Answer]) -> None:
+        """Handle the leader's rejections. Results come from this member's own state."""
+        for answer in answers if self._proposed is not None else ():
+            if answer.status == TOO_NEW and answer.request in self._in_flight:
+                # A command that may be too new has a batch of its own.
+                self._proposed = None
+                item = self._in_flight.pop(answer.request)
+                self._end([(item, Outcome(TOO_NEW, answer.data))])
+
+    def _end(self, ended: Iterable[tuple[QueuedCommand, Outcome]]) -> None:
+        """Remove the applied commands, mark the refused ones, and then notify their callers."""
+        results = []
+        for item, outcome in ended:
+            result, refusal = self._result_of(item, outcome)
+            if refusal is None:
+                del self.commands[item.key]
+                self._delete(item)
+            else:
+                item.record = replace(item.record, refusal=refusal)
+                result = item.error = _error(item.record, refusal)
+                self._store(item)
+            results.append((item, result))
+        for item, result in results:
+            if item.done is not None:
+                try:
+                    item.done(result)
+                except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
+                    _log.exception("a callback of a queued command failed")
+
+    def _result_of(self, item: QueuedCommand, outcome: Outcome) -> tuple[Any, Outcome | None]:
+        """Return a command's result, and its outcome if that counts as a refusal."""
+        if outcome.status != APPLIED:
+            error = command_failure(outcome.data)
+            return error, None if isinstance(error, OutcomeUnknown) else outcome
+        if item.is_obsolete:
+            return OutcomeUnknown("applied, but by an earlier version of the program"), None
+        try:
+            return self._machine.decode_result(outcome, item.command), None
+        except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
+            _log.exception("the result of a queued command cannot be read")
+            return OutcomeUnknown(f"applied, but its result cannot be read: {error}"), None
+
+    # --- storage -------------------------------------------------------------------------------
+
+    def _store(self, item: QueuedCommand) -> bool:
+        try:
+            self._storage[item.key] = _encode(item.record)
+        except Exception as error:  # noqa: BLE001 - any storage
+            _log.warning("the storage of the queue refused a change: %s", error)
+            return False
+        return True
+
+    def _delete(self, item: QueuedCommand) -> None:
+        """If this fails, the next incarnation finds out that the command was applied."""
+        try:
+            del self._storage[item.key]
+        except Exception as error:  # noqa: BLE001 - any storage
+            _log.warning("the storage of the queue refused a change: %s", error)
+
+
+def _is_current(raft: Raft) -> bool:
+    """Whether the state includes everything committed before the leader's term."""
+    return raft.leader is not None and raft.log.term_at(raft.applied_index) == raft.term
+
+
+def _is_next(record: _Record, first: _Record, count: int) -> bool:
+    """Whether ``record`` continues the batch of ``count`` commands that starts with ``first``."""
+    return (record.client, record.sequence, record.proposed_at, record.sender) == (
+        first.client,
+        first.sequence + count,
+        first.proposed_at,
+        first.sender,
+    )
+
+
+def _session_commands(batch: Sequence[QueuedCommand], sender: str) -> SessionCommands:
+    first = batch[0].record
+    commands = tuple(item.record.command for item in batch)
+    sender = first.sender or sender
+    # All earlier commands of this client have ended.
+    return SessionCommands(
+        first.client, first.sequence, first.sequence, commands, first.proposed_at or 0, sender
+    )
+
+
+def _error(record: _Record, refusal: Outcome) -> RaftError:
+    if refusal.status == TOO_NEW:
+        versions = decode_versions(refusal.data)
+        return ClusterVersionTooLow(record.state_version, versions.cluster, versions.members)
+    if refusal.status == EXPIRED:
+        return OutcomeUnknown("the session has expired: the command may have been applied")
+    return command_failure(refusal.data)

@@ -1,0 +1,76 @@
+"""Sends the algorithm's messages, holding back each reply until its write is durable."""
+
+from collections import deque
+from collections.abc import Callable, Sequence
+
+from wraft.core._consensus.effects import Send, Unreachable
+from wraft.core._driver.dropped_messages import DroppedMessages
+from wraft.core._types import NodeId, WriteId
+from wraft.core._wire.codec import EMPTY_HEADER, encode_message
+from wraft.core._wire.messages import AppendEntries, DriverMessage, InstallSnapshot
+
+
+class Outbox:
+    """The messages of one member on their way to the transport.
+
+    :param send: ``Transport.send``
+    :param on_unreachable: called when the transport rejects entries or a snapshot chunk
+    :param max_waiting: how many messages may wait for the storage
+    """
+
+    def __init__(
+        self,
+        send: Callable[[NodeId, bytes], bool],
+        on_unreachable: Callable[[Unreachable], None],
+        dropped: DroppedMessages,
+        max_waiting: int,
+    ) -> None:
+        self.durable_write: WriteId = 0
+        self.waiting_for_disk: deque[Send] = deque()
+        """Messages that depend on a write that is not durable yet, in write order."""
+        self.header = EMPTY_HEADER
+        """The header of all messages (``_driver.peer_headers``)."""
+        self._send = send
+        self._on_unreachable = on_unreachable
+        self._dropped = dropped
+        self._max_waiting = max_waiting
+        self._unreachable: set[NodeId] = set()
+        """Peers for which the transport rejected entries in the latest step."""
+
+    def send_when_durable(self, sends: Sequence[Send]) -> None:
+        """Send the messages of one step, or keep them until their write is durable."""
+        self._unreachable.clear()
+        for send in sends:
+            if send.after <= self.durable_write:
+                self.transmit(send)
+            elif len(self.waiting_for_disk) < self._max_waiting:
+                self.waiting_for_disk.append(send)
+            else:
+                # The storage is stalled. Raft tolerates lost messages, and memory is finite.
+                self._dropped.count += 1
+
+    def send_waiting(self) -> None:
+        """Send the messages that were waiting for ``durable_write``."""
+        while self.waiting_for_disk and self.waiting_for_disk[0].after <= self.durable_write:
+            self.transmit(self.waiting_for_disk.popleft())
+
+    def transmit(self, send: Send) -> None:
+        """Send a message now."""
+        message = send.message
+        payload = encode_message(message, self.header)
+        if type(message) is AppendEntries:
+            for peer in send.to:
+                # The peer would reject what follows a lost message.
+                if peer not in self._unreachable and not self._send(peer, payload):
+                    self._unreachable.add(peer)
+                    self._on_unreachable(Unreachable(peer, message.prev_log_index + 1))
+            return
+        for peer in send.to:
+            # A request without data is repeated by the next heartbeat.
+            sent = self._send(peer, payload)
+            if not sent and isinstance(message, InstallSnapshot) and message.data:
+                self._on_unreachable(Unreachable(peer, offset=message.offset))
+
+    def transmit_direct(self, peer: NodeId, message: DriverMessage) -> None:
+        """Send one of the driver's own messages now. It may be lost."""
+        self._send(peer, encode_message(message, self.header))

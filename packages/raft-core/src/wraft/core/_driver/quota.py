@@ -1,0 +1,83 @@
+"""Tracks how much of its quota the state uses, and warns before it is full.
+
+Each member raises its own alarm, whereas all refuse the same commands; see ``StateMachine``.
+"""
+
+import logging
+from typing import Final
+
+from msgspec import Struct
+
+from wraft.core._consensus.raft import Raft
+from wraft.core._state_machine.state_machine import StateMachine
+
+_log = logging.getLogger("wraft.core")
+
+ALARM: Final = 0.8
+"""The fraction of the quota at which a member starts to warn."""
+_REPEAT_BELOW: Final = 0.9
+"""A warning is repeated only after the size has fallen below this fraction of its threshold."""
+
+
+class QuotaUsage(Struct, frozen=True):
+    """The size of the state, and the quota of its cluster."""
+
+    state_bytes: int = 0
+    """The current size of a ``SizedState``, or the latest snapshot's size for any other State."""
+    quota_bytes: int = 0
+    alarm: bool = False
+    """Whether the state uses at least 80% of the quota."""
+    refuses_growth: bool = False
+    """Whether commands that would make the state larger fail with ``QuotaExceeded``."""
+
+    def __str__(self) -> str:
+        share = self.state_bytes * 100 // max(self.quota_bytes, 1)
+        text = f"{_format_bytes(self.state_bytes)} of {_format_bytes(self.quota_bytes)} ({share}%)"
+        if self.refuses_growth:
+            return f"{text}: writes that make it larger are refused"
+        if share >= 100 and self.alarm:
+            return f"{text}: this State does not count its size, so it keeps growing"
+        return text
+
+
+def _format_bytes(count: int) -> str:
+    if count < 1024:
+        return f"{count} bytes"
+    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"
+
+
+class QuotaAlarm:
+    """Watches the size of one member's state."""
+
+    def __init__(self, raft: Raft, machine: StateMachine) -> None:
+        self._raft = raft
+        self._machine = machine
+        self._logged = 0.0
+        """The threshold that was last logged: 0, ``ALARM`` or 1."""
+
+    def usage(self) -> QuotaUsage:
+        size, quota = self._size(), self._machine.quota_bytes
+        return QuotaUsage(size, quota, size >= quota * ALARM, self._machine.is_full())
+
+    def check(self) -> None:
+        """Warn if the state has passed a threshold. Call this after entries were applied."""
+        share = self._size() / (self._machine.quota_bytes or 1)
+        if share < ALARM and not self._logged:
+            return
+        reached = 1.0 if share >= 1 else ALARM if share >= ALARM else 0.0
+        if reached > self._logged:
+            level = logging.ERROR if share >= 1 else logging.WARNING
+            message = "member %s: the state uses %s. Delete data, or raise the quota"
+        elif share < self._logged * _REPEAT_BELOW:
+            level, message = logging.INFO, "member %s: the state now uses only %s"
+        else:
+            return
+        self._logged = reached
+        _log.log(level, message, self._raft.node_id, self.usage())
+
+    def _size(self) -> int:
+        machine, snapshot = self._machine, self._raft.snapshot
+        counted = machine.counted_size()
+        if counted is None:
+            return 0 if snapshot is None else len(snapshot.data)
+        return counted

@@ -1,0 +1,226 @@
+"""Opens a member's journal, writes its first records if it is new, and counts the starts.
+
+If a journal is copied, both copies can run as the same member. Transports with fencing
+(``interfaces.FencingTransport``) detect this by the start number: the incarnation with the lower
+number is the older one, and stops permanently. The newer one also stops if it may lack something
+that the older one acknowledged after the copy was made. It can tell from the nonces, which are
+random identifiers of the latest starts that the journal stores (``extensions.clones``).
+"""
+
+import asyncio
+from collections.abc import Callable, Sequence
+from functools import partial
+from secrets import token_hex
+from typing import Final
+
+from msgspec.structs import replace
+
+from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._consensus.effects import Checkpoint
+from wraft.core._consensus.log import Restored, Snapshot
+from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app
+from wraft.core._journal.records import (
+    BOOTSTRAP_TERM,
+    bootstrap_record,
+    checkpoint_record,
+    first_record,
+    restore,
+    synced_record,
+)
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import Contents
+from wraft.core._types import CLOSED, CONFIGURATION, NodeId, Release
+from wraft.core._wire.records import Incarnation, Step, encode_record
+from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
+from wraft.core.interfaces import Journal, Storage, TearingStorage
+
+MAX_NONCES: Final = 8
+"""How many starts a journal remembers. A peer that knows only an earlier one proves no clone."""
+
+
+async def open_journal(
+    storage: Storage,
+    node_id: NodeId,
+    *,
+    bootstrap: bool,
+    cluster: str,
+    state_version: int = 0,
+    app: str = "",
+    release: Release | None = None,
+) -> Restored:
+    """Load a member's journal. If it is new, write its first records durably.
+
+    :param bootstrap: start a new cluster, if the journal is new
+    :param cluster: a random id for that cluster
+    :param state_version: the cluster's initial version of the state
+    :param app: the name of this member's app
+    :param release: the cluster's initial release of the app
+    :raises WrongApp: the journal belongs to another app
+    :raises JournalDamaged: a record is damaged or missing
+    :raises WrongJournal: the journal belongs to another member
+    :raises UnsupportedVersion: a later version wrote it
+    :raises Superseded: another copy of this journal has been used
+    :raises StorageFailed: the storage rejected a record
+    """
+    restored = restore(await storage.load(), node_id)
+    if are_other_apps(stored := latest_configuration(restored).app, app):
+        raise wrong_app("the stored data", stored, app)
+    drop_torn_record(storage, restored)
+    if restored.incarnation.superseded:
+        raise Superseded
+    if restored.sequence and not restored.bootstraps:
+        return restored
+    records = [first_record(node_id, bootstraps=bootstrap or restored.bootstraps)]
+    if bootstrap or restored.bootstraps:
+        records.append(bootstrap_record(node_id, cluster, state_version, app, release))
+    return await _write_first_records(storage, restored, records)
+
+
+def drop_torn_record(storage: Storage, restored: Restored) -> None:
+    """Remove a torn last record, which would make all later ones unreadable."""
+    if restored.torn:
+        if not isinstance(storage, TearingStorage):
+            raise InvalidConfig(f"the last record is torn: define drop_last in {type(storage)}")
+        storage.drop_last()
+
+
+def latest_configuration(restored: Restored) -> Configuration:
+    """Return the last configuration in a journal, which is empty for a new member."""
+    for entry in reversed(restored.entries):
+        if entry.kind == CONFIGURATION:
+            return decode_configuration(entry.data)
+    return Configuration() if restored.snapshot is None else restored.snapshot.configuration
+
+
+async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Contents) -> None:
+    """Prepare a new member to bootstrap a cluster on its next start.
+
+    :param storage: an empty storage, not yet loaded; it is closed on return
+    :param contents: the cluster's initial data, which joining members receive as a snapshot. After
+        an error or a crash, the member has none of it and does not bootstrap
+    :raises StorageFailed: the storage rejected a record
+    :raises InvalidState: the state cannot be saved
+    """
+    try:
+        machine = StateMachine(contents.state)
+        machine.timeline = contents.timeline
+        machine.use_release(machine.own.release)
+        first = Configuration(
+            (node_id,),
+            cluster=token_hex(8),
+            state_version=machine.supported_version,
+            app=machine.app,
+            release=machine.release,
+            metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
+        )
+        await storage.load()
+        await append_and_wait(storage, first_record(node_id))
+        await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
+    finally:
+        await storage.close()
+
+
+async def begin_with_snapshot(
+    storage: Storage, node_id: NodeId, first: Configuration, data: bytes
+) -> None:
+    """Write a journal that starts with this snapshot, or finish a partial one. See ``Admin``.
+
+    A journal that a member has already used is left unchanged, because it may contain a vote.
+    """
+    try:
+        restored = restore(await storage.load(), node_id)
+        if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
+            return
+        drop_torn_record(storage, restored)
+        if not restored.sequence:
+            await append_and_wait(storage, first_record(node_id))
+        sequence = max(restored.sequence, 1)
+        await _write_first_snapshot(storage, node_id, first, data, sequence=sequence)
+    finally:
+        await storage.close()
+
+
+async def _write_first_snapshot(
+    storage: Storage, node_id: NodeId, first: Configuration, data: bytes, *, sequence: int
+) -> None:
+    """The snapshot replaces the first entry, so that no member can catch up without it.
+
+    :param sequence: the sequence number of the journal's last record
+    """
+    incarnation = Incarnation(configuration_index=1)
+    await append_and_wait(storage, synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation))
+    checkpoint = Checkpoint(
+        id=0,
+        term=BOOTSTRAP_TERM,
+        voted_for=None,
+        snapshot=Snapshot(1, BOOTSTRAP_TERM, 1, first, data),
+        base_index=1,
+        base_term=BOOTSTRAP_TERM,
+        entries=(),
+        commit_index=1,
+        incarnation=incarnation,
+    )
+    record = checkpoint_record(sequence + 2, node_id, checkpoint)
+    await _wait_for(partial(storage.checkpoint, record))
+
+
+async def _write_first_records(
+    storage: Storage, before: Restored, records: Sequence[bytes]
+) -> Restored:
+    """Write the missing records, as a crash may have occurred between the two."""
+    recovering = before.incarnation.recovering
+    for record in records[before.sequence :]:
+        # After a loss, the newest synced record may be the only one with the term and the vote.
+        await append_and_wait(storage, record, sync=not recovering)
+    restored = restore(Journal(records), before.node_id)
+    if recovering:
+        restored.incarnation = before.incarnation
+        if before.term:
+            restored.term, restored.voted_for = before.term, before.voted_for
+    return restored
+
+
+async def record_start(storage: Storage, restored: Restored, nonce: str) -> StorageFailed | None:
+    """Record the number and nonce of this start in the journal and in ``restored``.
+
+    Returns the error if the write fails. The member is then read-only and must not tell its peers
+    about this start, because the next start would have the same number.
+    """
+    before = restored.incarnation
+    nonces = (*before.nonces, nonce)[-MAX_NONCES:]
+    incarnation = replace(before, start=before.start + 1, nonces=nonces)
+    sequence = restored.sequence + 1
+    record = encode_record(
+        Step(sequence, restored.term, restored.voted_for, 0, (), incarnation=incarnation)
+    )
+    try:
+        await append_and_wait(storage, record)
+    except StorageFailed as error:
+        restored.incarnation = replace(before, recovering=False)
+        return error
+    restored.incarnation, restored.sequence = incarnation, sequence
+    restored.record_bytes += len(record)
+    return None
+
+
+async def append_and_wait(storage: Storage, record: bytes, *, sync: bool = True) -> None:
+    """Append a record to a loaded storage. It is durable when this returns.
+
+    :raises StorageFailed: the storage rejected it
+    """
+    await _wait_for(lambda done: storage.append(record, done, sync=sync))
+
+
+async def _wait_for(write: Callable[[Callable[[Exception | None], None]], None]) -> None:
+    written = asyncio.Event()
+    errors: list[Exception] = []
+
+    def done(error: Exception | None) -> None:
+        if error is not None:
+            errors.append(error)
+        written.set()
+
+    write(done)
+    await written.wait()
+    if errors:
+        raise StorageFailed(f"the storage refused a record: {errors[0]}") from errors[0]

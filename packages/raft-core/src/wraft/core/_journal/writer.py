@@ -1,0 +1,188 @@
+"""Writes the journal of a running member, and decides when to compact it into a snapshot.
+
+A snapshot takes time, because the whole state must be encoded and stored. But without snapshots,
+the storage fills up and a restart has more entries to replay.
+"""
+
+from collections.abc import Callable
+from math import ceil
+from typing import Any, Final, Protocol, TypeAlias
+from zlib import crc32
+
+from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
+from wraft.core._consensus.effects import Checkpoint, Write
+from wraft.core._consensus.log import Restored
+from wraft.core._journal.records import checkpoint_record, synced_record, write_record
+from wraft.core._state_machine.digest import Digest
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import Index, NodeId, Term
+from wraft.core._wire.records import DigestRecord, Incarnation, encode_record
+from wraft.core.interfaces import BoundedStorage
+
+Done: TypeAlias = Callable[[Exception | None], None]
+
+
+class LoadedStorage(Protocol):
+    """The part of a ``Storage`` that a running member uses."""
+
+    def append(self, record: bytes, done: Done, *, sync: bool) -> None:
+        """See ``Storage.append``."""
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        """See ``Storage.checkpoint``."""
+
+
+class JournalWriter:
+    """Numbers the records and passes them to the storage."""
+
+    def __init__(self, config: Config, restored: Restored, storage: LoadedStorage) -> None:
+        limited = storage if isinstance(storage, BoundedStorage) else None
+        self.compaction = Compaction(config, restored, limited)
+        self._node_id = restored.node_id
+        self._sequence = restored.sequence
+        self._storage = storage
+
+    def write(self, write: Write | Checkpoint, done: Done) -> None:
+        """Store a write; ``done`` is called as by ``Storage.append``."""
+        if isinstance(write, Checkpoint):
+            self._replace(write, done)
+            return
+        self._sequence += 1
+        record = write_record(self._sequence, write)
+        self.compaction.on_record(len(record))
+        self._storage.append(record, done, sync=write.sync)
+
+    def write_incarnation(self, term: Term, voted_for: NodeId | None, new: Incarnation) -> None:
+        """Store a new incarnation, term or vote, without waiting for the write."""
+        self._sequence += 1
+        record = synced_record(self._sequence, term, voted_for, new)
+        self._storage.append(record, _ignore, sync=True)
+
+    def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
+        """Store the digest of the state after entry ``index``."""
+        self._sequence += 1
+        parts = digest.recorded_parts()
+        record = encode_record(DigestRecord(self._sequence, index, parts, digest.failed_count))
+        self.compaction.on_record(len(record))
+        self._storage.append(record, done, sync=False)
+
+    def _replace(self, checkpoint: Checkpoint, done: Done) -> None:
+        if checkpoint.sync:
+            # A storage may keep synced records in a safer place than checkpoints.
+            self.write_incarnation(checkpoint.term, checkpoint.voted_for, checkpoint.incarnation)
+        self._sequence += 1
+        record = checkpoint_record(self._sequence, self._node_id, checkpoint)
+        self.compaction.on_checkpoint(len(record), checkpoint.snapshot.index)
+        self._storage.checkpoint(record, done)
+
+
+def _ignore(_: Any) -> None:
+    pass
+
+
+_CHECK_INTERVAL: Final = 32 * 1024
+"""Check the storage's free space each time the journal has grown by this many bytes."""
+
+ORDINARY_SECONDS: Final = 0.0001
+"""The time that an ordinary command may take. The journal's size bounds the replay of these."""
+
+_SLOW_SECONDS_PER_BYTE: Final = 0.1 / 2**20
+"""Time beyond that triggers a snapshot at 0.1 s per MiB of the last one, with a minimum of 0.1 s.
+Decoding a MiB can take that long, and the ratio limits how much slow commands cause to be
+written."""
+
+
+def threshold_factor(node_id: NodeId) -> float:
+    """Return the factor by which a member scales its snapshot thresholds, between 0.75 and 1.
+
+    All members apply the same entries, so with equal thresholds they would all be busy taking
+    snapshots at the same time.
+    """
+    return 1 - crc32(node_id.encode()) / 2**34
+
+
+class Compaction:
+    """Tracks the journal's growth since its last checkpoint.
+
+    :param storage: the member's storage, if its size is limited
+    """
+
+    def __init__(
+        self, config: Config, restored: Restored, storage: BoundedStorage | None = None
+    ) -> None:
+        self.snapshot_index = 0 if restored.snapshot is None else restored.snapshot.index
+        self.error: str | None = None
+        """Why the latest attempt to take a snapshot failed, or None."""
+        self._record_bytes = restored.record_bytes
+        self._checkpoint_bytes = restored.checkpoint_bytes
+        self._factor = threshold_factor(restored.node_id)
+        self._max_entries = ceil(config.snapshot_entries * self._factor)
+        self._max_bytes = max(SNAPSHOT_BYTES, self._checkpoint_bytes) * self._factor
+        self._storage = storage
+        self._is_short_of_space = False
+        self._checked_at = 0
+        self._postponed_at = 0
+        """The journal's size at the latest attempt to take a snapshot, or 0."""
+        self.is_slow = False
+        """Whether the entries since the latest snapshot would make a replay too slow."""
+        self._slow_seconds = 0.0
+
+    def on_record(self, size: int) -> None:
+        self._record_bytes += size
+
+    def on_slow_entry(self, seconds: float, commands: int) -> None:
+        """Note an entry that took longer than ``ORDINARY_SECONDS``, as it would on replay."""
+        self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
+        size = max(2**20, self._checkpoint_bytes) * self._factor
+        self.is_slow = self._slow_seconds >= size * _SLOW_SECONDS_PER_BYTE
+
+    def on_checkpoint(self, size: int, snapshot_index: Index) -> None:
+        self.snapshot_index = snapshot_index
+        self.error = None
+        self._record_bytes = 0
+        self._checkpoint_bytes = size
+        self._max_bytes = max(SNAPSHOT_BYTES, size) * self._factor
+        self._checked_at = self._postponed_at = 0
+        self._is_short_of_space = False
+        self.is_slow, self._slow_seconds = False, 0.0
+
+    def is_due(self, applied_index: Index) -> bool:
+        """Whether to take a snapshot of the state at ``applied_index``."""
+        entries = applied_index - self.snapshot_index
+        if entries <= 0:
+            return False
+        grown = self._record_bytes - self._postponed_at
+        return (
+            (entries >= self._max_entries and not self._postponed_at)
+            or grown >= self._max_bytes
+            or self.is_slow
+            or (self._storage is not None and self._needs_space(self._storage, grown))
+        )
+
+    def take_snapshot(self, machine: StateMachine) -> bytes | str:
+        """Return the serialized state, or the reason why a snapshot is impossible right now.
+
+        Either way, the next snapshot is due once the journal has grown by the same amount again.
+        """
+        self._postponed_at = self._record_bytes
+        self.is_slow, self._slow_seconds = False, 0.0
+        try:
+            data = machine.snapshot()
+        except Exception as error:  # noqa: BLE001 - the user's code
+            return f"the state cannot be saved: {type(error).__name__}: {error}"
+        # The checkpoint also contains the latest entries.
+        size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
+        if self._storage is not None and not self._storage.can_store_checkpoint(size):
+            return f"the storage has no space for a snapshot of {len(data)} bytes"
+        return data
+
+    def _needs_space(self, storage: BoundedStorage, grown: int) -> bool:
+        """Whether space is running low. The next checkpoint must fit next to the old journal."""
+        if self._record_bytes - self._checked_at >= _CHECK_INTERVAL:
+            self._checked_at = self._record_bytes
+            free = storage.free_space()
+            needed = max(2 * self._checkpoint_bytes, SNAPSHOT_BYTES)
+            self._is_short_of_space = free is not None and free < needed
+        return self._is_short_of_space and grown >= max(
+            _CHECK_INTERVAL, self._checkpoint_bytes // 4
+        )

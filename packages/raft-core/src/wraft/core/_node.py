@@ -1,0 +1,995 @@
+"""``Node``, the main entry point: a cluster member that runs on an asyncio event loop."""
+
+import asyncio
+import logging
+import time
+from collections.abc import Callable, Coroutine, Iterable
+from contextlib import AsyncExitStack
+from copy import deepcopy
+from functools import partial
+from math import inf
+from random import Random
+from secrets import randbits, token_hex
+from threading import get_ident
+from traceback import walk_tb
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, Self, TypeVar, overload
+
+import anyio
+
+from wraft.core._admin import Admin
+from wraft.core._checks import check_flag, check_methods, check_node_id, check_optional, check_type
+from wraft.core._clients import ClientPort, NodeThread
+from wraft.core._config import MAX_PROPOSAL_BYTES, Config
+from wraft.core._consensus.effects import PeersChanged
+from wraft.core._consensus.extensions.amnesia import recovery_warning
+from wraft.core._consensus.extensions.keepers import is_uploading
+from wraft.core._consensus.log import Restored
+from wraft.core._consensus.raft import Raft
+from wraft.core._driver.apply import apply_to_copy
+from wraft.core._driver.corruption import CorruptState
+from wraft.core._driver.driver import Driver
+from wraft.core._driver.durable_queue import DurableQueue, QueuedCommand
+from wraft.core._driver.proposals import Proposals
+from wraft.core._driver.reads import PendingRead
+from wraft.core._driver.remote_clients import RemoteClient
+from wraft.core._journal.startup import open_journal, record_start
+from wraft.core._observability.notifications import Notifications
+from wraft.core._state_machine.commands import Call
+from wraft.core._state_machine.sessions import MAX_RESULT_BYTES, OWNER, Outcome
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import Contents
+from wraft.core._types import NodeId, RequestId, Role, is_keeper
+from wraft.core._wire.messages import MAX_DATAGRAM_BYTES
+from wraft.core.errors import InvalidConfig, RaftError, Stopped, TooLarge
+from wraft.core.events import Event
+from wraft.core.interfaces import (
+    BoundedStorage,
+    Command_contra,
+    FencingTransport,
+    HasApplyState,
+    QueueStorage,
+    Result_co,
+    S_co,
+    SelectiveTransport,
+    SizedState,
+    Storage,
+    Transport,
+)
+from wraft.core.status import Status, status_of_member
+
+if TYPE_CHECKING:
+    from wraft.core._determinism import StateChecks
+
+C = TypeVar("C")
+T = TypeVar("T")
+
+_log = logging.getLogger("wraft.core")
+
+_MAX_CLIENT_NAME: Final = 100
+_MESSAGE_OVERHEAD: Final = 16 * 1024
+"""The bytes that a message may need in addition to its commands, entries or results."""
+
+
+class Node(Generic[S_co]):
+    """A member of a cluster: ``async with Node(...) as node: await node.propose(command)``.
+
+    A node belongs to the thread of one asyncio event loop; other threads use ``blocking``. It runs
+    until the ``async with`` block exits and cannot be restarted: create a new node, with a new
+    state, for each start.
+
+    :param state: this member's replica, which only the node may modify
+    :param node_id: this member's permanent id, which must match the journal. If it begins with a
+        name, the member can replace one of that name that lost its storage (``types.name_of``)
+    :param bootstrap: start a new cluster if the journal is empty. Only one member may ever do this;
+        the others wait for a leader to add them. A service that restarts with the same arguments
+        should call ``Admin.bootstrap`` at an operator's request instead, because after losing its
+        storage it would start a second cluster
+    :param queue: stores the commands of ``enqueue``; without it they do not survive a restart
+    :param rng: randomizes election timeouts; seed it in tests
+    :param clock: a monotonic clock, in seconds. Timeouts depend on it, but safety does not
+    :param wall_clock: seconds since 1970; supplies ``Context.now`` while this member is the leader
+    :param applying: shared memory holding one integer of format "Q": the index of the entry being
+        applied, or 0. It lets another thread or process identify the entry if ``State.apply`` hangs
+        or kills the process
+    :param keep_corrupt: saves this member's state before a repair replaces it with the cluster's
+        (``docs/explanation/corruption.md``). As long as it raises, the member keeps its state and
+        serves no reads. By default, the corrupt state is discarded
+    :param snapshot_on_exit: take a snapshot when the block exits, so that the next start does not
+        replay the log with code that may have changed. An upload to a keeper gets
+        ``Config.storage_timeout`` to finish first, or else keeps its snapshot for the next start
+    :param checks: detects nondeterminism in ``state``; slow, so use it only in tests
+    :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
+        large as ``config`` allows
+    :raises InvalidState: ``state`` is unusable, for example because a command lacks annotations
+    """
+
+    def __init__(
+        self,
+        state: S_co,
+        *,
+        node_id: NodeId,
+        storage: Storage,
+        transport: Transport,
+        config: Config | None = None,
+        bootstrap: bool = False,
+        queue: QueueStorage | None = None,
+        rng: Random | None = None,
+        clock: Callable[[], float] = time.monotonic,
+        wall_clock: Callable[[], float] = time.time,
+        applying: memoryview | None = None,
+        keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
+        snapshot_on_exit: bool = False,
+        checks: "StateChecks | None" = None,
+    ) -> None:
+        check_node_id(node_id)
+        if is_keeper(node_id):
+            raise InvalidConfig(f"node_id is {node_id!r}, but that prefix is reserved for keepers")
+        check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
+        check_methods("transport", transport, ("start", "send", "stop"))
+        check_optional("state", state, SizedState)
+        check_optional("storage", storage, BoundedStorage)
+        check_optional("transport", transport, FencingTransport, SelectiveTransport)
+        check_type("config", config, Config | None, "a Config")
+        check_flag("bootstrap", bootstrap)
+        if queue is not None:
+            check_methods("queue", queue, ("items", "__setitem__", "__delitem__"))
+        check_type("rng", rng, Random | None, "a random.Random")
+        check_type("clock", clock, Callable, "a function")
+        check_type("wall_clock", wall_clock, Callable, "a function")
+        check_type("applying", applying, memoryview | None, "a memoryview")
+        check_type("keep_corrupt", keep_corrupt, Callable, "a function")
+        self.config = config or Config()
+        self.node_id = node_id
+        self.admin = Admin(self.config, self._started, self._running_loop, self.read)
+        """Administrative operations, such as membership changes and leadership transfer."""
+        _check_max_payload(self.config, transport.max_payload)
+        self._state = state
+        self._machine = StateMachine(state) if checks is None else checks.machine(state)
+        self._machine.on_failed = self._machine.on_failed or partial(_log_failure, set())
+        if applying is not None:
+            self._machine.applying = applying
+        self._storage = storage
+        self._transport = transport
+        self._bootstrap = bootstrap
+        self._queue_storage: QueueStorage = {} if queue is None else queue
+        self._has_queue_storage = queue is not None
+        """Cleared when the block exits, because the next node may then use the storage."""
+        self._keep_corrupt = keep_corrupt
+        self._snapshot_on_exit = snapshot_on_exit
+        self._rng = rng or Random()
+        self._clock = clock
+        self.wall_clock = wall_clock
+        """This member's own clock. Unlike ``now``, it can go backwards when corrected."""
+        self._notifications = Notifications(self._machine)
+        self._driver: Driver | None = None
+        self._thread: NodeThread | None = None
+        self._thread_ident = 0
+        self._timer = _Timer()
+        self._disconnecting: asyncio.Future[None] | None = None
+        self._exit = AsyncExitStack()
+
+    # --- start and stop ------------------------------------------------------------------------
+
+    async def __aenter__(self) -> Self:
+        """Load the journal, connect, and take part in the cluster.
+
+        :raises StorageError: the journal is unusable and was left unchanged; see
+            ``JournalDamaged``, ``WrongJournal`` and ``StorageFailed``
+        :raises UnsupportedVersion: a later version wrote the journal
+        :raises WrongApp: the journal belongs to another app
+        :raises Superseded: another copy of this journal has been used
+        :raises Stopped: this node has already been started
+        """
+        if self._driver is not None:
+            raise Stopped("a node cannot be restarted: create a new one, with a new state")
+        self._thread = NodeThread()
+        self._thread_ident = self._thread.ident
+        async with AsyncExitStack() as stack:
+            stack.push_async_callback(self._close_storage)
+            restored = await open_journal(
+                self._storage,
+                self.node_id,
+                bootstrap=self._bootstrap,
+                cluster=token_hex(8),
+                state_version=self._machine.supported_version,
+                app=self._machine.app,
+                release=self._machine.own.release,
+            )
+            refused = None
+            if isinstance(self._transport, FencingTransport):
+                # Not from self._rng: clones may have the same one.
+                refused = await record_start(self._storage, restored, token_hex(8))
+            driver = self._driver = self._make_driver(restored)
+            if isinstance(self._transport, FencingTransport) and refused is None:
+                number, nonces = restored.incarnation.start, restored.incarnation.nonces
+                self._transport.set_incarnation(number, nonces, driver.on_superseded)
+            self._notifications.start(driver)
+            # The transport may call back, and so set the timer, even if its start fails.
+            stack.push_async_callback(self._halt_and_disconnect, driver)
+            if refused is None:
+                await self._start_transport(driver)
+            self._exit = stack.pop_all()
+        driver.tick()
+        if refused is not None:
+            driver.halt(refused)
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        """Stop the member. Cancellation is deferred until the storage and transport are closed.
+
+        A leader first transfers leadership, so that the others need not wait for an election
+        timeout. This takes at most that long, and is skipped if no other voter is connected.
+        """
+        if self._thread is not None and self._thread.loop.is_closed():
+            return  # The task is being garbage-collected, so nothing can be awaited.
+        try:
+            await self._transfer_before_stop()
+        finally:
+            await self._exit.aclose()
+
+    def halt(self, error: RaftError) -> None:
+        """Stop this member immediately, for example because its storage is gone.
+
+        Its state remains readable. Pending commands fail with ``OutcomeUnknown`` and pending reads
+        with ``error``, whose message becomes ``Status.error``. A member that has already stopped
+        keeps its first error.
+
+        :raises Stopped: this node was never started
+        :raises InvalidConfig: ``error`` is not a ``RaftError``
+        """
+        check_type("error", error, RaftError, "a RaftError")
+        self._started().halt(error)
+
+    # --- commands ------------------------------------------------------------------------------
+
+    @overload
+    async def propose(self, command: Call[S_co, T], *, timeout: float | None = None) -> T: ...
+    @overload
+    async def propose(
+        self: HasApplyState[C, T], command: C, *, timeout: float | None = None
+    ) -> T: ...
+    async def propose(self, command: Any, *, timeout: float | None = None) -> Any:
+        """Replicate ``command``, apply it exactly once on every member, and return its result.
+
+        Any member can propose. If there is no leader or the leader changes, the node retries until
+        the timeout. If the call is cancelled, the command may still be applied.
+
+        :param timeout: in seconds; the default is ``Config.propose_timeout``
+        :raises NoLeader: no leader was found in time; the command is not applied
+        :raises OutcomeUnknown: the call timed out, this member stopped, or no member can apply the
+            log; the command may have been applied, or may be applied later
+        :raises Refused: the State refused the command and is unchanged
+        :raises CommandFailed: the command raised an exception, on every member
+        :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
+        :raises Overloaded: too many requests are pending; nothing was proposed
+        :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
+        :raises TypeError: the State does not accept this command; nothing was proposed
+        :raises StateFailed: this member's replay differed; nothing was proposed
+        :raises Stopped: this member is not running; nothing was proposed
+        """
+        # A future costs a third of an anyio.Event.
+        answered: asyncio.Future[Outcome | RaftError] = self._running_loop().create_future()
+
+        def done(answer: Outcome | RaftError) -> None:
+            if not answered.done():
+                answered.set_result(answer)
+
+        driver = self._started()
+        request = self._submit(driver, command, timeout, done)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            driver.forget(request)
+            raise
+        if isinstance(answer, RaftError):
+            raise driver.add_advice(answer)
+        return self._machine.decode_result(answer, command)
+
+    @overload
+    def submit(
+        self,
+        command: Call[S_co, T],
+        done: Callable[[T | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    @overload
+    def submit(
+        self: HasApplyState[C, T],
+        command: C,
+        done: Callable[[T | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    def submit(
+        self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
+    ) -> None:
+        """Like ``propose``, with a callback instead of a task.
+
+        ``done`` is called once, possibly before this returns. Exceptions from it are logged.
+
+        :raises Overloaded, TooLarge, StateFailed, Stopped, TypeError: see ``propose``; ``done`` is
+            not called
+        """
+
+        def answer(outcome: Outcome | RaftError) -> None:
+            result: object
+            if isinstance(outcome, RaftError):
+                result = self._started().add_advice(outcome)
+            else:
+                try:
+                    result = self._machine.decode_result(outcome, command)
+                except RaftError as error:
+                    result = error
+            _call_logged("submit", done, result)
+
+        self._submit(self._started(), command, timeout, answer)
+
+    def _submit(
+        self,
+        driver: Driver,
+        command: object,
+        timeout: float | None,
+        done: Callable[[Outcome | RaftError], None],
+    ) -> RequestId:
+        seconds = self.config.propose_timeout if timeout is None else timeout
+        data = self._machine.encode_command(command)
+        return driver.submit(data, seconds, done, self._machine.version_needed_by(command))
+
+    @overload
+    async def propose_many(
+        self,
+        commands: Iterable[Call[S_co, T]],
+        *,
+        timeout: float | None = None,
+        client: str | None = None,
+    ) -> list[T | RaftError]: ...
+    @overload
+    async def propose_many(
+        self: HasApplyState[C, T],
+        commands: Iterable[C],
+        *,
+        timeout: float | None = None,
+        client: str | None = None,
+    ) -> list[T | RaftError]: ...
+    async def propose_many(
+        self, commands: Iterable[Any], *, timeout: float | None = None, client: str | None = None
+    ) -> list[Any]:
+        """Replicate ``commands`` in one log entry, and return a result or an error for each.
+
+        This is cheaper than one task per command. Every member applies the commands exactly once
+        and in order, with no other proposal in between. They are not a transaction: if one fails,
+        the list contains its ``Refused`` or ``CommandFailed``, and the others are still applied.
+
+        An exception from this call applies to the whole batch; see ``propose``. After
+        ``OutcomeUnknown`` or a cancellation, either all of the commands reach the log or none do.
+
+        :param timeout: in seconds, for the whole batch; the default is ``Config.propose_timeout``
+        :param client: the name, up to 100 characters, of a non-member on whose behalf to propose.
+            ``Context.sender`` is then "client:" followed by this name
+        :raises TooLarge: the batch exceeds 256 KiB (counting 5 extra bytes per command) or 16,384
+            commands; nothing was proposed
+        """
+        answered: asyncio.Future[list[Any] | RaftError] = self._running_loop().create_future()
+
+        def done(answer: list[Any] | RaftError) -> None:
+            if not answered.done():
+                answered.set_result(answer)
+
+        if client is not None and len(client) > _MAX_CLIENT_NAME:
+            raise ValueError(
+                f"client has {len(client)} characters, the limit is {_MAX_CLIENT_NAME}"
+            )
+        sender = "" if client is None else f"client:{client}"
+        requests = self._submit_many(commands, timeout, done, sender)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            self._started().forget(*requests)
+            raise
+        if isinstance(answer, RaftError):
+            raise answer
+        return answer
+
+    @overload
+    def submit_many(
+        self,
+        commands: Iterable[Call[S_co, T]],
+        done: Callable[[list[T | RaftError] | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    @overload
+    def submit_many(
+        self: HasApplyState[C, T],
+        commands: Iterable[C],
+        done: Callable[[list[T | RaftError] | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None: ...
+    def submit_many(
+        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
+    ) -> None:
+        """Like ``propose_many``, with a callback as in ``submit``."""
+        self._submit_many(commands, timeout, done)
+
+    def _submit_many(
+        self,
+        given: Iterable[object],
+        timeout: float | None,
+        done: Callable[[list[Any] | RaftError], None],
+        sender: str = "",
+    ) -> range:
+        driver, machine, commands = self._started(), self._machine, tuple(given)
+
+        def answer(outcomes: list[Outcome] | RaftError) -> None:
+            if isinstance(outcomes, RaftError):
+                _call_logged("submit_many", done, driver.add_advice(outcomes))
+                return
+            results: list[Any] = []
+            for command, outcome in zip(commands, outcomes, strict=True):
+                try:
+                    results.append(machine.decode_result(outcome, command))
+                except RaftError as error:
+                    results.append(error)
+            _call_logged("submit_many", done, results)
+
+        return driver.submit_many(
+            [machine.encode_command(command) for command in commands],
+            self.config.propose_timeout if timeout is None else timeout,
+            answer,
+            max(map(machine.version_needed_by, commands), default=0),
+            sender,
+        )
+
+    @overload
+    def enqueue(
+        self,
+        command: Call[S_co, T],
+        done: Callable[[T | RaftError], None] | None = None,
+        *,
+        sender: str = "",
+        is_owner: bool = False,
+    ) -> QueuedCommand: ...
+    @overload
+    def enqueue(
+        self: HasApplyState[C, T],
+        command: C,
+        done: Callable[[T | RaftError], None] | None = None,
+        *,
+        sender: str = "",
+        is_owner: bool = False,
+    ) -> QueuedCommand: ...
+    def enqueue(
+        self,
+        command: Any,
+        done: Callable[[Any], None] | None = None,
+        *,
+        sender: str = "",
+        is_owner: bool = False,
+    ) -> QueuedCommand:
+        """Queue ``command``, to be applied exactly once as soon as a majority is available.
+
+        Queued commands have no timeout and are applied in order. If the
+        node has a ``queue``, they survive a restart, and the node accepts them even after it has
+        halted, for example because its journal is full. They then wait for the next start.
+
+        :param done: called once, possibly before this returns: with the result when this member has
+            applied the command, or with ``CommandFailed``, ``ClusterVersionTooLow`` or
+            ``OutcomeUnknown``. Not called if the member stops first. Its exceptions are logged
+        :param sender: ``Context.sender``, instead of this member's id; stored with the command
+        :param is_owner: ``Context.is_owner``; stored with the command
+        :raises Overloaded, TooLarge, Stopped, TypeError: see ``propose``
+        :raises StorageFailed: the ``queue`` could not store the command; it is not applied
+        :raises InvalidConfig: ``sender`` is too long
+        """
+        if is_owner:
+            sender = OWNER + (sender or self.node_id)
+        if sender:
+            check_node_id(sender, "sender")
+        driver = self._started()
+        if not self._has_queue_storage:
+            driver.require_running()
+        item = self._queue.add(command, done, sender)
+        if driver.error is None:
+            driver.propose_queued()
+        return item
+
+    @property
+    def queued(self) -> tuple[QueuedCommand, ...]:
+        """The commands from ``enqueue`` that are pending or were refused, in order.
+
+        This includes commands from before a restart, unless replaying the stored log has applied
+        them. Set their ``done`` to receive their results.
+        """
+        self._started()
+        return tuple(self._queue.commands.values())
+
+    def discard(self, item: QueuedCommand) -> None:
+        """Remove a refused command from ``queued``. Has no effect on a pending command."""
+        self._started()
+        self._queue.discard(item)
+
+    # --- reads ---------------------------------------------------------------------------------
+
+    async def read(self, query: Callable[[S_co], T], *, timeout: float | None = None) -> T:
+        """Perform a linearizable read: return ``query(state)`` for an up-to-date state.
+
+        The state reflects every command that was acknowledged before this call, and everything that
+        earlier reads have seen. Any member can read, including learners. Nothing is written: the
+        leader confirms its leadership with a round of heartbeats, which concurrent reads share.
+
+        :param query: called once; it must be fast and must not modify the state. Its result is not
+            copied, and its exceptions propagate
+        :param timeout: in seconds; the default is ``Config.propose_timeout``
+        :raises NoLeader: no leader confirmed the read in time
+        :raises Overloaded: too many reads are pending
+        :raises StateFailed: this member's state is stale because it cannot apply an entry, or
+            differs from the cluster's (``Status.comparison``)
+        :raises StorageFailed, Stopped: this member is not running, or stopped during the read
+        """
+        answered: asyncio.Future[None] = self._running_loop().create_future()
+        results: list[T] = []
+        errors: list[Exception] = []
+
+        def done(error: RaftError | None) -> None:
+            if answered.done():
+                return  # It was cancelled.
+            if error is not None:
+                errors.append(self._started().add_advice(error))
+            else:
+                try:
+                    results.append(query(self._state))
+                except Exception as failure:  # noqa: BLE001 - the user's code
+                    errors.append(failure)
+            answered.set_result(None)
+
+        read = self._read(timeout, done)
+        try:
+            await answered
+        except asyncio.CancelledError:
+            self._started().forget_read(read)
+            raise
+        if errors:
+            raise errors[0]
+        return results[0]
+
+    def submit_read(
+        self, done: Callable[[S_co | RaftError], None], *, timeout: float | None = None
+    ) -> None:
+        """Like ``read``, with a callback instead of a task.
+
+        ``done`` is called once, possibly before this returns, with either a ``RaftError`` or the
+        state, which it must not modify or retain. Exceptions from it are logged.
+
+        :raises Overloaded, Stopped: see ``read``; ``done`` is not called
+        """
+
+        def answer(error: RaftError | None) -> None:
+            result = self._state if error is None else self._started().add_advice(error)
+            _call_logged("submit_read", done, result)
+
+        self._read(timeout, answer)
+
+    def _read(self, timeout: float | None, done: Callable[[RaftError | None], None]) -> PendingRead:
+        driver = self._started()
+        return driver.read(self.config.propose_timeout if timeout is None else timeout, done)
+
+    # --- state and status ----------------------------------------------------------------------
+
+    @property
+    def state(self) -> S_co:
+        """This member's local replica. Access is free, but it may be stale: see ``read``."""
+        return self._state
+
+    @property
+    def contents(self) -> Contents:
+        """``state`` with its timers and metadata, for ``prepare_bootstrap``. Do not modify it."""
+        return Contents(self._machine.state, self._machine.timeline, self.admin.metadata)
+
+    def salvage(self) -> tuple[Contents, tuple[QueuedCommand, ...]]:
+        """Return ``contents`` with the whole log applied, and the queued commands that it lacks.
+
+        Use this before abandoning a journal: entries that this member does not know to be committed
+        may have been acknowledged. It also works after an error has stopped the member.
+        """
+        driver = self._started()
+        log, applied = driver.raft.log, driver.raft.applied_index
+        if self._machine.error is not None or not log.base_index <= applied < log.last_index:
+            return self.contents, self.queued
+        copy = apply_to_copy(log.slice(applied + 1, log.last_index + 1), self._machine)
+        pending = tuple(item for item in self.queued if item.outcome_in(copy.sessions) is None)
+        return Contents(copy.state, copy.timeline, self.admin.metadata), pending
+
+    def now(self) -> float:
+        """Estimate the ``Context.now`` of a command that is proposed now.
+
+        This is the member's wall clock, unless the log is ahead of it, in which case time is
+        counted from the latest applied entry. A clock ahead of the leader's is not corrected.
+
+        :raises Stopped: this node was never started
+        """
+        return self._started().log_time()
+
+    def status(self) -> Status:
+        """Return this member's view of the cluster. :raises Stopped: it was never started."""
+        return status_of_member(self._started())
+
+    def observe_applied(self, callback: Callable[[Any, Any], None]) -> Callable[[], None]:
+        """Call ``callback(command, result)`` after each command that this member applies.
+
+        After a restart, it is called again for the commands since the last snapshot, except those
+        applied by an earlier release of the app. It must not modify the state, and its exceptions
+        are logged. Returns a function that unsubscribes.
+        """
+        return self._notifications.observe_applied(callback)
+
+    def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
+        """Call ``callback()`` when the state changes, once per batch of applied commands.
+
+        Unlike ``observe_applied``, it is also called when a snapshot replaces the state. Returns a
+        function that unsubscribes.
+        """
+        return self._notifications.observe_state(callback)
+
+    def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
+        """Call ``callback(status)`` when the status changes significantly.
+
+        That covers the role, leader, term, members, connections, error, recovering or corrupt
+        members, and ``Admin.metadata``. Returns a function that unsubscribes.
+        """
+        return self._notifications.observe_status(callback)
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        """Call ``callback(event)`` with each event from now on (``wraft.core.events``).
+
+        Returns a function that unsubscribes.
+        """
+        return self._notifications.observe_events(callback)
+
+    # --- messages that are not replicated ------------------------------------------------------
+
+    def send_message(self, data: bytes, to: NodeId | None = None) -> None:
+        """Send unreplicated data to other members, such as the position of the user's cursor.
+
+        Messages are neither stored nor retried: they arrive at most once, and possibly out of
+        order. They need no majority, and reach every voter or learner that is connected to this
+        member or to the leader.
+
+        Sending is limited to 400 sends and 256 KiB per second, counting each receiver. Beyond that,
+        messages are buffered and sent in batches. If the buffer exceeds 256 messages or 64 KiB, the
+        oldest are dropped.
+
+        :param data: at most 16 KiB
+        :param to: the id of another member, or None for all other members
+        :raises TooLarge: nothing was sent
+        :raises InvalidConfig: ``data`` is not bytes, or ``to`` is not the id of another member
+        :raises Stopped: this member is not running
+        """
+        check_type("data", data, bytes, "bytes")
+        if to is not None:
+            check_node_id(to, "to")
+        if to == self.node_id:
+            raise InvalidConfig(f"to is {to!r}, but must be another member")
+        if len(data) > MAX_DATAGRAM_BYTES:
+            raise TooLarge(
+                f"the message has {len(data)} bytes, but the limit is {MAX_DATAGRAM_BYTES}"
+            )
+        driver = self._started()
+        if driver.error is not None:
+            raise Stopped(f"this member cannot send messages: {driver.error}")
+        driver.send_datagram(data, to or "")
+
+    def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
+        """Call ``callback(sender, data)`` with each message that another member sends to this one.
+
+        Exceptions from it are logged. Returns a function that unsubscribes.
+        """
+        return self._notifications.observe_messages(callback)
+
+    # --- other threads and processes -----------------------------------------------------------
+
+    def blocking(self) -> "BlockingNode[S_co]":
+        """Return a blocking API for other threads: ``node.blocking().propose(command)``.
+
+        :raises Stopped: this node was never started
+        """
+        if self._thread is None:
+            raise Stopped("this node is not started: use it in an async with block")
+        return BlockingNode(self, self._thread)
+
+    def serve_client(self, name: str, client: RemoteClient) -> ClientPort:
+        """Serve a client that has its own ``clients.Proposals`` in another process.
+
+        ``wraft.node`` does this for its ``Client``.
+
+        :param name: the ``Proposals.client``
+        :param client: receives the outcomes
+        """
+        return ClientPort(self._started(), self._machine, name, client)
+
+    # --- the driver, the transport and the event loop ------------------------------------------
+
+    def _make_driver(self, restored: Restored) -> Driver:
+        config, storage = self.config, self._storage
+        client = f"{self._rng.getrandbits(64):016x}"
+        proposals = Proposals.for_member(
+            config, client, first=self._rng.getrandbits(47), sender=self.node_id
+        )
+        self._queue = DurableQueue(
+            self._queue_storage,
+            self._machine,
+            config,
+            client=token_hex(8),
+            first=randbits(47),
+            sender=self.node_id,
+        )
+        raft = Raft(
+            config,
+            restored,
+            rng=self._rng,
+            now=self._clock(),
+            state_version=self._machine.supported_version,
+            releases=self._machine.releases.usable,
+            app=self._machine.app,
+        )
+        if raft.amnesia.recovering or raft.amnesia.recovered_alone:
+            _log.warning("member %s %s", self.node_id, recovery_warning(raft))
+        driver = Driver(
+            config,
+            raft,
+            self._machine,
+            proposals,
+            self._queue,
+            restored=restored,
+            storage=storage,
+            send=self._transport.send,
+            clock=self._clock,
+            wall_clock=self.wall_clock,
+            pumped=self._on_pumped,
+        )
+        driver.corruption.keep = self._keep_corrupt
+        return driver
+
+    async def _start_transport(self, driver: Driver) -> None:
+
+        def peers_changed(peers: frozenset[NodeId]) -> None:
+            driver.put(PeersChanged(peers))
+
+        transport = self._transport
+        if isinstance(transport, SelectiveTransport):
+            driver.observe_needed_peers(
+                lambda peers: transport.choose_peers(
+                    peers.needed, accept_others=peers.accept_others
+                )
+            )
+        await transport.start(self.node_id, driver.deliver, peers_changed)
+
+    async def _transfer_before_stop(self) -> None:
+        driver = self._started()
+        try:
+            with anyio.move_on_after(self.config.storage_timeout):
+                while self._snapshot_on_exit and is_uploading(driver.raft):  # noqa: ASYNC110 - rare
+                    await anyio.sleep(self.config.heartbeat_interval)
+            if driver.error is None and driver.raft.role is Role.LEADER:
+                seconds = self.config.election_timeout
+                await self.admin.transfer_leadership(by="its shutdown", timeout=seconds)
+        except RaftError as error:
+            _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
+        finally:
+            self._snapshot_on_exit &= not is_uploading(driver.raft)
+            self.admin.step_down()
+            # Keep a rollback to the previous program possible while the cluster uses its version.
+            is_ahead = self._machine.version < self._machine.supported_version
+            if self._snapshot_on_exit and not is_ahead:
+                driver.request_snapshot()
+
+    async def _halt_and_disconnect(self, driver: Driver) -> None:
+        self._has_queue_storage = False
+        driver.halt(Stopped("this node was stopped"))
+        await _complete(self._disconnect())
+
+    def _disconnect(self) -> asyncio.Future[None]:
+        if self._disconnecting is None:
+            self._disconnecting = asyncio.ensure_future(self._transport.stop())
+        return self._disconnecting
+
+    async def _close_storage(self) -> None:
+        await _complete(asyncio.ensure_future(self._storage.close()))
+
+    def _on_pumped(self) -> None:
+        driver = self._driver or self._started()
+        if driver.deadline < self._timer.time:
+            self._timer.set(driver)
+        elif driver.error is not None:
+            self._timer.cancel()
+            self._disconnect()  # Let the peers see immediately that this member has stopped.
+        if self._notifications.is_active:
+            self._notifications.notify(driver)
+
+    def _started(self) -> Driver:
+        """Return the driver.
+
+        :raises Stopped: this node was never started
+        :raises RuntimeError: this is not the thread of the node
+        """
+        driver = self._driver
+        if driver is None:
+            raise Stopped("this node is not started: use it in an async with block")
+        if get_ident() != self._thread_ident and self._is_loop_running():
+            raise RuntimeError("another thread runs this node: call `node.blocking()` instead")
+        return driver
+
+    def _is_loop_running(self) -> bool:
+        return self._thread is not None and self._thread.loop.is_running()
+
+    def _running_loop(self) -> asyncio.AbstractEventLoop:
+        """Return the node's event loop.
+
+        :raises RuntimeError: this coroutine runs on another one
+        """
+        loop, thread = asyncio.get_running_loop(), self._thread
+        if thread is not None and loop is not thread.loop:
+            raise RuntimeError("another event loop runs this node: call `node.blocking()` instead")
+        return loop
+
+
+class _WrapsApplyState(Protocol[Command_contra, Result_co]):
+    @property
+    def _node(self) -> HasApplyState[Command_contra, Result_co]: ...
+
+
+class BlockingNode(Generic[S_co]):
+    """A thread-safe, blocking interface to a ``Node``, returned by ``Node.blocking``.
+
+    Each call runs in the node's thread, and continues there if the calling thread is interrupted.
+    It raises the same exceptions as the method of ``Node``, as well as:
+
+    :raises RuntimeError: called from the node's own thread, which would deadlock
+    :raises Stopped: the node's event loop has ended, or the node belongs to the parent of this
+        forked process; nothing was done
+    :raises OutcomeUnknown: the event loop ended during the call
+    """
+
+    def __init__(self, node: Node[S_co], thread: NodeThread) -> None:
+        self._node = node
+        self._thread = thread
+
+    @overload
+    def propose(self, command: Call[S_co, T], *, timeout: float | None = None) -> T: ...
+    @overload
+    def propose(self: _WrapsApplyState[C, T], command: C, *, timeout: float | None = None) -> T: ...
+    def propose(self, command: Any, *, timeout: float | None = None) -> Any:
+        """Replicate ``command`` and return its result. See ``Node.propose``."""
+        return self._thread.run(lambda: self._node.propose(command, timeout=timeout))
+
+    @overload
+    def propose_many(
+        self, commands: Iterable[Call[S_co, T]], *, timeout: float | None = None
+    ) -> list[T | RaftError]: ...
+    @overload
+    def propose_many(
+        self: _WrapsApplyState[C, T],
+        commands: Iterable[C],
+        *,
+        timeout: float | None = None,
+    ) -> list[T | RaftError]: ...
+    def propose_many(self, commands: Iterable[Any], *, timeout: float | None = None) -> list[Any]:
+        """Replicate ``commands`` in order. See ``Node.propose_many``."""
+        listed = tuple(commands)  # A generator must not run in the node's thread.
+        return self._thread.run(lambda: self._node.propose_many(listed, timeout=timeout))
+
+    def read(self, query: Callable[[S_co], T], *, timeout: float | None = None) -> T:
+        """Return ``query(state)`` for an up-to-date state. See ``Node.read``.
+
+        ``query`` runs in the node's thread, so it must not return a mutable part of the state.
+        """
+        return self._thread.run(lambda: self._node.read(query, timeout=timeout))
+
+    def state(self) -> S_co:
+        """Return a deep copy of this member's replica, which may be stale.
+
+        This needs no leader, but blocks the node for about a microsecond per value. With a large
+        state, ``read`` only what you need.
+        """
+        return self._run(lambda: deepcopy(self._node.state))
+
+    def status(self) -> Status:
+        """Return this member's view of the cluster. See ``Node.status``."""
+        return self._run(self._node.status)
+
+    def send_message(self, data: bytes, to: NodeId | None = None) -> None:
+        """Send data to the other members. See ``Node.send_message``."""
+        self._run(lambda: self._node.send_message(data, to))
+
+    def call(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        """Await ``start()`` in the node's thread, and return its result.
+
+        Use it for other methods of ``Node``: ``call(lambda: node.admin.transfer_leadership())``.
+        """
+        return self._thread.run(start)
+
+    def _run(self, function: Callable[[], T]) -> T:
+        async def call() -> T:
+            return function()
+
+        return self._thread.run(call)
+
+
+class _Timer:
+    """Ticks a driver at its deadline.
+
+    Most deadlines are postponed before they are reached, so call ``set`` only if the driver's
+    deadline is earlier than ``time``, when the timer next fires.
+    """
+
+    def __init__(self) -> None:
+        self.time = inf
+        self._handle: asyncio.Handle | None = None
+
+    def set(self, driver: Driver) -> None:
+        self.cancel()
+        self.time = driver.deadline
+        delay = driver.deadline - driver.clock()
+        loop = asyncio.get_running_loop()
+        if delay > 0:
+            self._handle = loop.call_later(delay, self._fire, driver)
+        else:
+            self._handle = loop.call_soon(self._fire, driver)
+
+    def cancel(self) -> None:
+        if self._handle is not None:
+            self._handle.cancel()
+
+    def _fire(self, driver: Driver) -> None:
+        self._handle = None
+        self.time = inf
+        if driver.deadline > driver.clock():
+            self.set(driver)
+        else:
+            driver.tick()
+
+
+def _call_logged(name: str, callback: Callable[[T], None], argument: T) -> None:
+    try:
+        callback(argument)
+    except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
+        _log.exception("a callback of %s failed", name)
+
+
+def _log_failure(logged: set[object], error: Exception) -> None:
+    """Log a command's traceback once per failing line, so that proposers cannot flood the log."""
+    place = frozenset((frame.f_code, line) for frame, line in walk_tb(error.__traceback__))
+    if place not in logged and not isinstance(error, RaftError):
+        logged.add(place)
+        _log.warning("a command has failed; repeats are not logged", exc_info=error)
+
+
+def _check_max_payload(config: Config, max_payload: int) -> None:
+    limits = (config.max_append_bytes, MAX_PROPOSAL_BYTES, config.snapshot_chunk_bytes)
+    needed = max(*limits, MAX_RESULT_BYTES) + _MESSAGE_OVERHEAD
+    if max_payload < needed:
+        raise InvalidConfig(
+            f"the max_payload of the transport is {max_payload}, but must be at least {needed} for "
+            "the largest command or result, max_append_bytes and snapshot_chunk_bytes"
+        )
+
+
+async def _complete(task: asyncio.Future[None]) -> None:
+    """Wait for the task, deferring any anyio or asyncio cancellation until it is done."""
+    cancelled: asyncio.CancelledError | None = None
+    with anyio.CancelScope(shield=True):
+        while not task.done():
+            try:
+                await asyncio.wait([task])
+            except asyncio.CancelledError as error:
+                cancelled = error
+    task.result()
+    if cancelled is not None:
+        raise cancelled

@@ -1,0 +1,1 @@
+"""Notifies a member's observers, and describes its fault tolerance in words."""

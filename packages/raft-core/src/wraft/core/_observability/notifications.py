@@ -1,0 +1,144 @@
+"""Calls the application's observers after a step in which something relevant has changed."""
+
+import logging
+from collections.abc import Callable
+from typing import Any, Generic, ParamSpec
+
+from wraft.core._checks import check_type
+from wraft.core._consensus.extensions.lagging import lagging_members
+from wraft.core._consensus.extensions.state_versions import outdated_members
+from wraft.core._driver.driver import Driver
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import Index, NodeId
+from wraft.core.events import Changes, Event
+from wraft.core.status import Status, status_of_member
+
+Arguments = ParamSpec("Arguments")
+
+_log = logging.getLogger("wraft.core")
+
+
+class Notifications:
+    """A member's observers, which may be added before it starts.
+
+    Each ``observe_`` method returns a function that removes the observer. Exceptions raised by an
+    observer are logged.
+    """
+
+    def __init__(self, machine: StateMachine) -> None:
+        self.is_active = False
+        """Whether to call ``notify`` after each run of the pump."""
+        self._machine = machine
+        self._applied: Observers[[Any, Any]] = Observers()
+        self._state: Observers[[]] = Observers()
+        self._status: Observers[[Status]] = Observers()
+        self._events: Observers[[Event]] = Observers()
+        self._messages: Observers[[NodeId, bytes]] = Observers()
+        self._changes: Changes | None = None
+        self._applied_index: Index = 0
+        self._repairs = 0
+        self._last_status: object = None
+        self._dropped: int | None = None
+        """The number of dropped messages at the last check. None forces a check."""
+
+    def start(self, driver: Driver) -> None:
+        """Attach to a starting member. Events describe changes from this point on."""
+        self._changes = Changes(driver)
+        driver.datagrams.on_datagram = self._messages.call
+
+    def observe_applied(self, callback: Callable[[Any, Any], None]) -> Callable[[], None]:
+        self._machine.on_applied = self._applied.call
+        return self._applied.add(callback)
+
+    def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
+        self.is_active = True
+        return self._state.add(callback)
+
+    def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
+        """Call ``callback`` when an important part of the status has changed."""
+        self.is_active = True
+        self._dropped = None
+        return self._status.add(callback)
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        self.is_active = True
+        self._dropped = None
+        if not self._events and self._changes is not None:
+            self._changes = Changes(self._changes.driver)
+        return self._events.add(callback)
+
+    def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
+        """Call ``callback`` with the sender and data of each datagram."""
+        return self._messages.add(callback)
+
+    def notify(self, driver: Driver) -> None:
+        if self._applied_index != driver.raft.applied_index:
+            self._applied_index = driver.raft.applied_index
+            self._state.call()
+        if not driver.is_routine or driver.dropped.count != self._dropped:
+            self._notify_changes(driver)
+
+    def _notify_changes(self, driver: Driver) -> None:
+        self._dropped = driver.dropped.count
+        if self._repairs != driver.corruption.repairs:
+            self._repairs = driver.corruption.repairs
+            self._state.call()
+        if self._events and self._changes is not None:
+            for event in self._changes.poll():
+                self._events.call(event)
+        if self._status:
+            self._notify_status(driver)
+
+    def _notify_status(self, driver: Driver) -> None:
+        raft = driver.raft
+        status = (
+            raft.role,
+            raft.leader,
+            raft.term,
+            raft.configuration_index,
+            driver.audit.configuration.metadata,
+            raft.connected,
+            driver.error,
+            tuple(driver.dropped.incompatible),
+            tuple(driver.peer_headers.other_clusters),
+            driver.state_error,
+            driver.corruption.corrupt_members,
+            outdated_members(raft),
+            lagging_members(raft),
+            (raft.amnesia.recovering, len(raft.amnesia.recovering_members)),
+        )
+        if status != self._last_status:
+            self._last_status = status
+            self._status.call(status_of_member(driver))
+
+
+class Observers(Generic[Arguments]):
+    """A list of callbacks, which is falsy when empty. Their exceptions are logged."""
+
+    def __init__(self) -> None:
+        self._callbacks: list[Callable[Arguments, None]] = []
+
+    def __bool__(self) -> bool:
+        return bool(self._callbacks)
+
+    def add(self, callback: Callable[Arguments, None]) -> Callable[[], None]:
+        """Add a callback, and return a function that removes it.
+
+        :raises InvalidConfig: ``callback`` is not callable
+        """
+        check_type("callback", callback, Callable, "a function")
+        self._callbacks.append(callback)
+
+        def remove() -> None:
+            if callback in self._callbacks:
+                self._callbacks.remove(callback)
+
+        return remove
+
+    def call(self, *args: Arguments.args, **kwargs: Arguments.kwargs) -> None:
+        """Call every callback. Those added during this call are not included."""
+        for callback in tuple(self._callbacks):
+            try:
+                callback(*args, **kwargs)
+            except Exception:  # noqa: BLE001 - the user's code
+                _log.exception("an observer failed")

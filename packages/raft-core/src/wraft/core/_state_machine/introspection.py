@@ -1,0 +1,256 @@
+"""Inspects a user's State for its command and result types, its version, and how to save it.
+
+A snapshot uses the State's own methods if it has them, and its fields otherwise.
+"""
+
+import inspect
+from collections.abc import Callable
+from dataclasses import Field, fields, is_dataclass
+from functools import cache
+from typing import Any, Final, Protocol, Union, cast, get_type_hints
+
+import msgspec
+from msgspec.msgpack import encode
+
+from wraft.core._context import Context
+from wraft.core._state_machine.commands import NEW_ID, commands_of
+from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.releases import stored_version
+from wraft.core._state_machine.stored import HasFields, StateDecoder
+from wraft.core._wire.decoding import may_be_deep, require_shallow
+from wraft.core.errors import InvalidState
+from wraft.core.interfaces import ApplyState, SnapshotState, State
+
+_MISPLACED_DEFAULTS: Final = {
+    Field: "dataclasses.field, which works only in a dataclass: use msgspec.field",
+    type(msgspec.field()): "msgspec.field, which works only in a Struct: use dataclasses.field",
+    type(NEW_ID): "NEW_ID, which works only for a command's parameter: pass the id from there",
+}
+
+
+def types_of_apply(state: State) -> tuple[Any, Any]:
+    """Return the types of commands and of results.
+
+    For a State with ``@command`` the second is ``Any``, because each has its own result type.
+
+    :raises InvalidState: ``apply`` is missing, is not a plain function, or is not annotated
+    """
+    name = type(state).__name__
+    if isinstance(state, type):
+        raise InvalidState(f"{state.__name__} is a class: pass an instance of it")
+    apply = getattr(state, "apply", None)
+    if methods := commands_of(type(state)):
+        if apply is not None and "apply" not in methods:
+            raise InvalidState(f"{name} has both apply and @command: use one of them")
+        for method in methods.values():
+            _ = method.decode_result  # Checks its type.
+            if method.latest_version > supported_version(state):
+                raise InvalidState(
+                    f"the command {name}.{method.name} needs version {method.latest_version}: add "
+                    f"state_version: ClassVar[int] = {method.latest_version} to {name}"
+                )
+        return Union[tuple(method.call_type for method in methods.values())], Any  # noqa: UP007 - of a tuple
+    if not callable(apply):
+        raise InvalidState(f"{name} has no commands: decorate its methods with @command")
+    if inspect.iscoroutinefunction(apply) or inspect.isgeneratorfunction(apply):
+        raise InvalidState(f"{name}.apply must be a plain function, without async or yield")
+    try:
+        hints = get_type_hints(apply)
+    except NameError as error:
+        raise InvalidState(
+            f"the annotations of {name}.apply cannot be resolved ({error}): "
+            "define its types at the top level of a module"
+        ) from error
+    parameters = list(inspect.signature(apply).parameters)
+    has_context = [hints.get(parameter) for parameter in parameters[1:]] == [Context]
+    if not has_context or parameters[0] not in hints or "return" not in hints:
+        raise InvalidState(
+            f"{name}.apply must take a command and a context, with annotations: "
+            "def apply(self, command: MyCommand, context: Context) -> MyResult. "
+            "Or replace it with @command methods"
+        )
+    return hints[parameters[0]], hints["return"]
+
+
+@cache
+def check_defaults(kind: Any) -> None:
+    """Reject a default such as ``score: float = 0`` anywhere in this type.
+
+    A member that has loaded a snapshot would have 0.0 where the others have 0.
+
+    :raises InvalidState: the type has such a default
+    """
+    for node in types_in(kind):
+        if not isinstance(node, HasFields):
+            continue
+        for field in node.fields:
+            if advice := _MISPLACED_DEFAULTS.get(type(field.default)):
+                raise InvalidState(f"{field.name} of {node.cls.__name__} uses {advice}")
+            if not isinstance(default := field.default, int | float | tuple):
+                continue
+            try:
+                loaded = msgspec.convert(default, get_type_hints(node.cls)[field.name])
+            except (TypeError, NameError, KeyError, msgspec.ValidationError):
+                continue  # A default of an entirely wrong type is reported when it is saved.
+            if encode(loaded) != encode(default):
+                raise InvalidState(
+                    f"{field.name} of {node.cls.__name__} has the default {default!r}, which "
+                    f"becomes {loaded!r} whenever it is stored and loaded: write {loaded!r}"
+                )
+
+
+def apply_function(state: State) -> Callable[[Any, Context], Any]:
+    """Return ``apply(command, context)`` for any kind of State. It rolls nothing back."""
+    if methods := commands_of(type(state)):
+        return lambda call, context: methods[call.__command__.name].apply(state, call, context)
+    return cast("ApplyState[Any, Any]", state).apply
+
+
+def supported_version(state: State) -> int:
+    """Return the latest version that this State can apply: its ``state_version``, or 0.
+
+    :raises InvalidState: it is not a non-negative integer
+    """
+    version = getattr(state, "state_version", 0)
+    if type(version) is not int or version < 0:
+        name = type(state).__name__
+        raise InvalidState(
+            f"{name}.state_version is {version!r}, but must be a whole number: "
+            "state_version: ClassVar[int] = 1"
+        )
+    return version
+
+
+def wants_rollback(state: object) -> bool:
+    """Whether the State's class lacks the declaration ``rollback = False``."""
+    return getattr(type(state), "rollback", True) is not False
+
+
+def app_name_of(state: object) -> str:
+    """Return the app's name: the State's ``app_name``, or else its class name.
+
+    The name is truncated to 32 bytes, because every message header carries it.
+    """
+    name = getattr(type(state), "app_name", None)
+    name = name if name and isinstance(name, str) else type(state).__name__
+    return name.encode()[:32].decode(errors="ignore")
+
+
+_UINT32: Final = b"\xce"
+_OWN_METHODS: Final = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
+
+
+class Serializer(Protocol):
+    """Saves one state object, and loads saved data into the same object."""
+
+    def save(self) -> bytes:
+        """Encode the state.
+
+        :raises TypeError, ValueError: the result could not be loaded again
+        """
+        ...
+
+    def load(self, data: bytes, /) -> None: ...
+
+    def load_own(self, data: bytes, /) -> None:
+        """Load data that this object saved. Skipping the checks makes it up to ten times faster."""
+        ...
+
+    def is_unchanged(self, data: bytes, /) -> bool:
+        """Whether the state is known to equal what this object saved. Faster than loading it."""
+        ...
+
+
+class _OwnMethods:
+    def __init__(self, state: SnapshotState) -> None:
+        self.save: Callable[[], bytes] = state.snapshot
+        self.load: Callable[[bytes], None] = state.restore
+        self.load_own = self.load
+
+    def is_unchanged(self, _data: bytes) -> bool:
+        return False  # It may have caches that it does not save.
+
+
+class _Fields:
+    """Serializes a Struct or a dataclass with msgspec.
+
+    A version above 0 precedes the fields, as a 32-bit msgpack integer.
+    """
+
+    def __init__(self, state: Any, names: tuple[str, ...], version: int) -> None:
+        self._version = version
+        self._state = state
+        self._names = names
+        self._encode = msgspec.msgpack.Encoder().encode
+        self._decoder = StateDecoder(type(state), version)
+        self._decode_own = msgspec.msgpack.Decoder(type(state)).decode  # noqa: TID251 - see `save`
+        self._may_be_deep = may_be_deep(type(state))
+
+    def save(self) -> bytes:
+        data = self._encode(self._state)
+        # Python does not enforce annotations, and a value that violates them would not load.
+        if self._may_be_deep:
+            require_shallow(data)
+        again = self._decode_own(data)
+        if again != self._state and self._encode(again) != data:
+            self._decoder.require_all_fields(data)
+        return _UINT32 + self._version.to_bytes(4, "big") + data if self._version else data
+
+    def load(self, data: bytes) -> None:
+        written_by = 0
+        if data.startswith(_UINT32):
+            written_by, data = int.from_bytes(data[1:5], "big"), data[5:]
+        self._copy_from(self._decoder.decode(data, written_by))
+
+    def load_own(self, data: bytes) -> None:
+        self._copy_from(self._decode_own(data[5:] if self._version else data))
+
+    def is_unchanged(self, data: bytes) -> bool:
+        try:
+            return self._encode(self._state) == (data[5:] if self._version else data)
+        except (TypeError, ValueError, OverflowError, RecursionError):
+            return False
+
+    def check(self) -> None:
+        """Raise what ``save`` and ``load`` would raise, without changing the state."""
+        self.save()
+        self._copy_from(self._state)
+
+    def _copy_from(self, other: Any) -> None:
+        for name in self._names:
+            setattr(self._state, name, getattr(other, name))
+
+
+def serializer_of(state: Any, version: int | None = None) -> Serializer:
+    """Return the serializer for this state.
+
+    :param version: the version to record in saved data; defaults to ``stored_version``
+    :raises InvalidState: the state cannot be saved; the message says what to add
+    """
+    check_defaults(state.__class__)
+    if isinstance(state, SnapshotState):
+        return _OwnMethods(state)
+    name = type(state).__name__
+    if isinstance(state, msgspec.Struct):
+        names = state.__struct_fields__
+    elif is_dataclass(state):
+        names = tuple(field.name for field in fields(state))
+    else:
+        raise InvalidState(
+            f"{name} cannot be saved: make it a msgspec.Struct or a dataclass, or define "
+            f"{_OWN_METHODS}"
+        )
+    others = sorted(getattr(state, "__dict__", {}).keys() - names)
+    if others:
+        raise InvalidState(
+            f"a snapshot of {name} contains its fields, and not {', '.join(others)}: make them "
+            f"fields, or define {_OWN_METHODS}"
+        )
+    try:
+        serializer = _Fields(state, names, version or stored_version(state))
+        serializer.check()
+    except (TypeError, ValueError, AttributeError, NotImplementedError) as error:
+        raise InvalidState(
+            f"{name} cannot be saved by its fields ({error}): define {_OWN_METHODS}"
+        ) from error
+    return serializer

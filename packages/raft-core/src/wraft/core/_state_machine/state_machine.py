@@ -1,0 +1,614 @@
+"""The replicated state machine, which applies each encoded command once to the user's State."""
+
+import logging
+from collections.abc import Callable, Collection, Iterable
+from functools import partial
+from itertools import count
+from typing import Any, Final
+
+import msgspec
+
+from wraft.core._config import DEFAULT_QUOTA
+from wraft.core._context import Context
+from wraft.core._state_machine.commands import Call, CommandMethod, commands_of
+from wraft.core._state_machine.digest import Digest, digest_of
+from wraft.core._state_machine.introspection import (
+    app_name_of,
+    apply_function,
+    check_defaults,
+    serializer_of,
+    supported_version,
+    types_of_apply,
+    wants_rollback,
+)
+from wraft.core._state_machine.releases import releases_of
+from wraft.core._state_machine.rollback import Rollback
+from wraft.core._state_machine.sessions import (
+    MAX_CLIENTS,
+    MAX_RESULT_BYTES,
+    OWNER,
+    Outcome,
+    SessionCommands,
+    Sessions,
+    decode_session_commands,
+)
+from wraft.core._state_machine.stored import CommandDecoder
+from wraft.core._state_machine.timeline import Timeline, Timer
+from wraft.core._types import Index, Release
+from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED
+from wraft.core.errors import (
+    InvalidState,
+    MissingRelease,
+    OutcomeUnknown,
+    QuotaExceeded,
+    Refused,
+    StateFailed,
+    UnsupportedVersion,
+    command_failure,
+)
+from wraft.core.interfaces import ForcedState, SizedState, State
+
+_log = logging.getLogger("wraft.core")
+_encode: Final = msgspec.msgpack.Encoder().encode
+
+MAX_ERROR_CHARACTERS: Final = 1000
+"""The maximum length of an exception's message in a reply, as it may quote a whole command."""
+
+
+_SKIPPED: Final = Outcome(
+    FAILED,
+    b"not applied: this command, or one that was proposed together with it, could not be applied "
+    b"and was skipped",
+)
+
+
+_UNREADABLE: Final = msgspec.msgpack.Ext(0, b"")
+"""A placeholder for a command that the active release cannot decode."""
+_REFUSED_AS_UNREADABLE: Final = Outcome(
+    FAILED, b"Refused: This change was not saved, because it is from another version of the app."
+)
+
+
+class _Fatal(Exception):
+    """Carries a ``StateFailed`` past the handler that catches exceptions from commands."""
+
+
+class _Snapshot(msgspec.Struct, frozen=True, array_like=True):
+    sessions: Sessions
+    state: bytes
+    timeline: Timeline = msgspec.field(default_factory=Timeline)
+    release: Release | None = None
+    written_by: Release | None = None
+    """The release that saved the state: ``release``, unless its migration failed."""
+
+
+_decode_snapshot = MsgpackDecoder(_Snapshot).decode
+
+
+class Program:
+    """One version of a State's code, with its own state object.
+
+    :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
+    """
+
+    def __init__(self, state: State, release: Release | None) -> None:
+        self.command_type, result_type = types_of_apply(state)
+        self.state = state
+        self.release = release
+        self.sized = state if isinstance(state, SizedState) else None
+        """The state, if the quota applies to it."""
+        try:
+            self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type)
+            self.decode_result = MsgpackDecoder(result_type).decode
+        except TypeError as error:
+            raise InvalidState(
+                f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
+            ) from error
+        self.serializer = serializer_of(state, release.number if release else None)
+        check_defaults(self.command_type)
+        self.apply = apply_function(state)
+        methods = commands_of(type(state)).values()
+        self._timer_only = {method.call_type for method in methods if method.timer_only}
+        self.rollback: Rollback | None = None
+        """None if the State declares ``rollback = False``."""
+        if wants_rollback(state):
+            self.rollback = Rollback(
+                self.serializer, self.serializer.save(), _warn_of_slow_rollback
+            )
+
+    def load(self, data: bytes) -> None:
+        """Replace the state with one saved by this or another version."""
+        self.serializer.load(data)
+        if self.rollback is not None:
+            self.rollback.reset(data)
+
+    def encode_command(self, command: object, *, for_timer: bool = False) -> bytes:
+        """Encode a command, and check that every member can decode it.
+
+        :raises TypeError: ``apply`` does not take this command, or only from a timer
+        """
+        if self._timer_only and type(command) in self._timer_only and not for_timer:
+            raise TypeError(
+                f"{type(command).__name__} is timer-only and cannot be proposed: schedule it with "
+                "context.call_at, or call it from another command"
+            )
+        try:
+            data = _encode(command)
+            if self.commands.decode(data) != command:  # A subclass may have more fields.
+                self.commands.decode_all((data,))
+        except (TypeError, ValueError, OverflowError, RecursionError) as error:
+            name, state = type(command).__name__, type(self.state).__name__
+            if isinstance(command, CommandMethod):
+                raise TypeError(f"call the command first: {state}.{command.name}(...)") from None
+            if isinstance(command, Call) and name in commands_of(type(self.state)):
+                raise TypeError(f"an argument of {name} has the wrong type: {error}") from error
+            raise TypeError(f"{name} is not a command of {state}: {error}") from error
+        return data
+
+
+class StateMachine:
+    """Applies each command in the log to ``state`` exactly once.
+
+    In a cluster with releases, each entry is applied by the release that was active at its index.
+    While that is an earlier release, ``state`` is a migrated copy; see ``update_state``.
+
+    :param max_clients: see ``sessions.MAX_CLIENTS``. Only tests may override it
+    :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
+    """
+
+    def __init__(self, state: State, *, max_clients: int = MAX_CLIENTS) -> None:
+        self.state = state
+        self.releases = releases_of(type(state))
+        self.own = self.program = Program(state, self.releases.own)
+        """The code of ``state``, and the code that applies the next command."""
+        self.release: Release | None = None
+        """The release that the log named most recently, or None in a cluster without releases."""
+        self.encode_command: Callable[[Any], bytes] = self.own.encode_command
+        self.sessions = Sessions(max_clients=max_clients)
+        self.timeline = Timeline()
+        self.app = app_name_of(state)
+        self.supported_version = supported_version(state)
+        """The latest version of the state that this member can apply."""
+        self.version = 0
+        """The version in effect for the next command (``interfaces.VersionedState``)."""
+        self.quota_bytes = DEFAULT_QUOTA
+        """The quota in effect for the next command."""
+        self.error: str | None = None
+        """Why this member cannot apply the next entry, or None."""
+        self.replay_error: str | None = None
+        """How the replay differed from the recorded digest (``_driver.corruption``), or None."""
+        self.stuck_entry: Index = 0
+        """The entry of ``error`` if it has commands, which an operator can skip; otherwise 0."""
+        self.applying: list[Index] | memoryview = [0]
+        """A single item: the index of the entry whose commands are being applied, or 0."""
+        self.on_applied: Callable[[Any, Any], None] | None = None
+        """Called after each applied command, except failed commands and duplicates."""
+        self.on_failed: Callable[[Exception], None] | None = None
+        """Called with any exception from a command or timer, except ``Refused``."""
+        self.on_progress: Callable[[], None] = lambda: None
+        """Called between commands, so that the member can send heartbeats. Must not raise."""
+        self.missing_release = 0
+        """The number of the cluster's release, if lacking it is the cause of ``error``."""
+
+    def decode_command(self, data: bytes) -> Any:
+        """Decode a command. :raises UnsupportedVersion: this version cannot decode it."""
+        return self.decode_commands((data,))[0]
+
+    def version_needed_by(self, command: Any) -> int:
+        """Return the first version of the state that can apply this command.
+
+        :raises TypeError: this State has an older version
+        """
+        if not self.supported_version:
+            return 0
+        needed: int = getattr(command, "state_version", 0)
+        if needed > self.supported_version:
+            raise TypeError(
+                f"{type(command).__name__} needs state_version {needed}, but that of "
+                f"{type(self.state).__name__} is {self.supported_version}: increase it"
+            )
+        return needed
+
+    def decode_result(self, outcome: Outcome, command: object = None) -> Any:
+        """Return the result of ``apply``. Each ``@command`` has its own result type.
+
+        :raises CommandFailed: ``apply`` raised an exception
+        :raises OutcomeUnknown: it succeeded, but its result is lost or violates its annotation
+        """
+        data = outcome.data
+        if outcome.status == FAILED:
+            raise command_failure(data)
+        source = command.__command__ if isinstance(command, Call) else self.own
+        try:
+            result = source.decode_result(data)
+        except msgspec.DecodeError as error:
+            raise OutcomeUnknown(
+                f"the command was applied, but its result does not match its annotation: {error}"
+            ) from error
+        return result
+
+    def known_outcomes(self, data: bytes) -> list[Outcome] | None:
+        """Return the outcomes of an entry's commands if all of them were already applied.
+
+        Otherwise the entry must go into the log, even if its session has expired, because the
+        proposer has to determine the outcome from its own log.
+
+        :raises UnsupportedVersion: this version cannot decode a command
+        """
+        batch = decode_session_commands(data)
+        known = self.sessions.find_outcomes(batch)
+        outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
+        if len(outcomes) == len(batch.commands):
+            return outcomes
+        if not self.missing_release:
+            self.commands_to_apply(batch.commands)
+        return None
+
+    def apply(
+        self, data: bytes, time: float = 0.0, *, skipped: bool = False
+    ) -> tuple[str, int, list[Outcome]]:
+        """Run the timers that are due, and apply the data of a COMMAND entry.
+
+        Returns the client, the sequence number of its first command, and all outcomes. An exception
+        in ``State.apply`` is also an outcome, because every member raises it.
+
+        :param time: the entry's timestamp, in seconds since 1970
+        :param skipped: the entry is SKIPPED, so all of its commands fail
+        :raises UnsupportedVersion: this version cannot decode a command
+        :raises StateFailed: memory or stack ran out, possibly only on this member, or ``apply``
+            raised something other than an ``Exception``, as ``sys.exit`` does
+        """
+        batch, timeline = decode_session_commands(data), self.timeline
+        if time > timeline.now:  # noqa: PLR1730 - avoids a call
+            timeline.now = time
+        if not batch.commands:  # The leader appended it to fire timers.
+            self._report(self._run_timers(skipped=skipped))
+            return batch.client, batch.first, []
+        known = self.sessions.find_outcomes(batch)
+        apply_all = _skip_all if skipped else self._apply_all
+        if not known:  # The usual case.
+            all_new = apply_all(batch.commands, batch)
+            self.sessions.record(batch, enumerate(all_new, batch.first))
+            return batch.client, batch.first, all_new
+        commands = dict(zip(batch.sequences, batch.commands, strict=True))
+        for sequence in known:
+            del commands[sequence]
+        applied = apply_all(commands.values(), batch)
+        new = dict(zip(commands, applied, strict=True))
+        if new:
+            self.sessions.record(batch, new.items())
+        outcomes = {**known, **new}
+        return batch.client, batch.first, [outcomes[sequence] for sequence in batch.sequences]
+
+    def snapshot(self) -> bytes:
+        """Encode the state and the sessions. Exceptions from ``State.snapshot`` propagate.
+
+        :raises TypeError, ValueError: the snapshot would not load, so it must not replace the log
+        """
+        state: object = self.program.serializer.save()
+        if not isinstance(state, bytes):
+            kind = type(state).__name__
+            raise TypeError(f"{type(self.state).__name__}.snapshot must return bytes, not {kind}")
+        written_by = self.release and self.program.release
+        return _encode(_Snapshot(self.sessions, state, self.timeline, self.release, written_by))
+
+    def state_in(self, snapshot: bytes) -> bytes:
+        """Return the State's own part of a snapshot."""
+        return _decode_snapshot(snapshot).state
+
+    def digest(self) -> Digest:
+        """Return the digest of everything that must be equal on all members. See ``digest_of``."""
+        # Stored results are excluded: their encoding depends on set order and Python's messages.
+        sessions, timeline = self.sessions, self.timeline
+        timers = {number: timer.when for number, timer in timeline.timers.items()}
+        return digest_of(
+            self.program.state,
+            version=self.supported_version,
+            commands=self.program.command_type,
+            extra=(sessions.command_count, timeline.now, timeline.next_timer, timers),
+            timers=self.commands_to_apply([timer.command for timer in timeline.timers.values()]),
+            failed_count=sessions.failed_count,
+        )
+
+    def use_version(self, version: int) -> None:
+        """Apply the next commands in this version of the state.
+
+        :raises UnsupportedVersion: this member cannot apply it
+        """
+        if version > self.supported_version:
+            raise UnsupportedVersion(
+                f"the cluster uses version {version} of the state, and this program knows only "
+                f"version {self.supported_version}: update this member"
+            )
+        self.version = version
+
+    def use_release(self, release: Release | None) -> None:
+        """Switch to this release, which takes over the state through its ``migrate``.
+
+        If that fails, the earlier code stays active, so that a later release can still take over.
+
+        :raises UnsupportedVersion: this member lacks the release, or its own release failed
+        """
+        if release is None or release == self.release:
+            return
+        program = self._program_of(release)
+        try:
+            if self.release is not None:  # Otherwise the cluster begins with this release.
+                self._migrate_to(program)
+        except UnsupportedVersion as error:
+            if program is self.own or isinstance(error.__cause__, MemoryError):
+                raise
+            program = self.program
+        self.release, self.program = release, program
+
+    def update_state(self) -> None:
+        """Bring ``state`` up to date, after an earlier release has applied entries.
+
+        :raises UnsupportedVersion: ``migrate`` has failed
+        """
+        if self.program is not self.own:
+            self._migrate_to(self.own)
+
+    def awaits_release(self) -> bool:
+        """Whether the cluster has yet to switch to this member's release."""
+        return self.release is not None and self.release != self.own.release
+
+    def _program_of(self, release: Release | None) -> Program:
+        if release is None or release == self.own.release:
+            return self.own
+        if release not in self.releases.usable:
+            raise MissingRelease(self.releases.explain_missing(release), release.number)
+        try:
+            return Program(self.releases.load(release), release)
+        except Exception as error:
+            raise UnsupportedVersion(
+                f"release {release.number} of the app cannot be loaded ({error!r}): restore its "
+                "files, and keep the packages that it imports"
+            ) from error
+
+    def _migrate_to(self, program: Program) -> None:
+        try:
+            program.load(self.program.serializer.save())
+        except Exception as error:
+            raise UnsupportedVersion(
+                f"the data of an earlier release cannot be migrated: {error}"
+            ) from error
+
+    def on_forced(self, forced_at: int) -> None:
+        """Note that a forced recovery followed the last command. See ``ForcedState``.
+
+        :raises StateFailed: the State has raised an exception
+        """
+        # Clients have seen counts that include lost commands, and no ``proposed_at`` may be ahead.
+        self.sessions.command_count = max(self.sessions.command_count, forced_at)
+        state, rollback = self.program.state, self.program.rollback
+        if isinstance(state, ForcedState):
+            try:
+                state.on_forced(forced_at)
+            except Exception as error:
+                raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
+            if rollback is not None:
+                rollback.record(partial(state.on_forced, forced_at))
+
+    def restore(self, data: bytes, version: int = 0) -> None:
+        """Replace the state and the sessions with a snapshot, possibly another member's.
+
+        :param version: the version of the state that is in effect after the snapshot
+        :raises UnsupportedVersion: this member cannot read it
+        """
+        self.use_version(version)
+        try:
+            snapshot = _decode_snapshot(data)
+            self._program_of(snapshot.release)  # Raises if this member lacks it.
+            program = self._program_of(snapshot.written_by)
+            program.load(snapshot.state)
+        except UnsupportedVersion:
+            raise
+        except Exception as error:
+            # The user's code may have restored half of the state, so nothing more can be applied.
+            raise UnsupportedVersion(
+                f"a snapshot cannot be read by this version of the state: {error}"
+            ) from error
+        self.sessions = snapshot.sessions
+        self.timeline = snapshot.timeline
+        self.release, self.program = snapshot.release, program
+        self.update_state()
+
+    def decode_commands(self, encoded: Collection[bytes]) -> list[Any]:
+        """Decode commands. Raises the same errors as ``decode_command``."""
+        try:
+            return self.own.commands.decode_all(encoded)
+        except msgspec.DecodeError as error:
+            raise _unsupported_command(error) from error
+
+    def commands_to_apply(self, encoded: Collection[bytes]) -> list[Any]:
+        """Decode commands for the active code. Raises the same errors as ``decode_command``.
+
+        All members run the same release, so they can all refuse a command that it lacks.
+        """
+        try:
+            return self.program.commands.decode_all(encoded)
+        except msgspec.DecodeError as error:
+            if self.release is None:
+                raise _unsupported_command(error) from error
+        if len(encoded) == 1:
+            return [_UNREADABLE]
+        return [self.commands_to_apply((data,))[0] for data in encoded]
+
+    def _apply_all(self, encoded: Collection[bytes], batch: SessionCommands) -> list[Outcome]:
+        program, commands = self.program, self.commands_to_apply(encoded)
+        outcomes: list[Outcome] = []
+        applied: list[tuple[Any, Any]] = []
+        sender = batch.sender or f"client:{batch.client}"
+        apply: Callable[[Any, bytes, str, int], Any] = self._apply_command
+        if program.sized is not None and self.is_full():
+            apply = partial(self._apply_at_quota, program.sized)
+        numbers = count(self.sessions.command_count)
+        for command, raw, number in zip(commands, encoded, numbers, strict=False):
+            if outcomes:
+                self.on_progress()
+            if self.timeline.timers:
+                applied += self._run_timers()
+            if command is _UNREADABLE:
+                outcomes.append(_REFUSED_AS_UNREADABLE)
+                continue
+            try:
+                result = apply(command, raw, sender, number)
+                try:
+                    data = _encode(result)
+                except (TypeError, ValueError, OverflowError) as error:
+                    message = f"applied, but its result cannot be encoded: {type(error).__name__}"
+                    outcomes.append(Outcome(FAILED, message.encode()))
+                    continue
+            except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
+                outcomes.append(self._failure(error))
+                continue
+            if self.on_applied is not None:
+                applied.append((command, result))
+            if len(data) > MAX_RESULT_BYTES:
+                limit = MAX_RESULT_BYTES
+                message = f"applied, but its result has {len(data)} bytes; the limit is {limit}"
+                outcomes.append(Outcome(FAILED, message.encode()))
+            else:
+                outcomes.append(Outcome(APPLIED, data))
+        if applied:  # Only now, because an entry that fails may be skipped entirely.
+            self._report(applied)
+        return outcomes
+
+    def _report(self, applied: Iterable[tuple[Any, Any]]) -> None:
+        if self.on_applied is not None and self.program is self.own:
+            for command, result in applied:
+                self.on_applied(command, result)
+
+    def _failure(self, error: BaseException) -> Outcome:
+        """Return the outcome of a command that raised ``error``.
+
+        :raises StateFailed: the error may not occur on other members
+        """
+        if isinstance(error, KeyboardInterrupt):
+            raise error
+        name = type(error).__name__
+        try:
+            text = str(error)
+        except Exception:  # noqa: BLE001 - the user's code. It must not halt every member.
+            text = "(its __str__ has failed)"
+        if isinstance(error, _Fatal):
+            raise StateFailed(text) from error.__cause__
+        if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
+            raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
+        if isinstance(error, Refused):
+            name = Refused.__name__
+        else:
+            if name == Refused.__name__:
+                name = f"{type(error).__module__}.{name}"
+            if self.on_failed is not None:
+                self.on_failed(error)
+        self.sessions.failed_count += 1
+        message = f"{name}: {text}"[:MAX_ERROR_CHARACTERS]
+        return Outcome(FAILED, message.encode(errors="backslashreplace"))
+
+    def _apply_command(self, command: Any, data: bytes, sender: str, number: int) -> Any:
+        """Apply a command with its context, and roll it back if it raises an exception.
+
+        :param number: unique among all commands and timers
+        """
+        timeline, rollback = self.timeline, self.program.rollback
+        if is_owner := OWNER in sender and sender.startswith(OWNER):  # Usually avoids a call.
+            sender = sender.removeprefix(OWNER)
+        seed = timeline.cluster, number, round(timeline.now * 1e6)
+        arguments = sender, timeline.now, self.version, seed, timeline.next_timer, is_owner
+        context = Context(*arguments)
+        try:
+            result = self.program.apply(command, context)
+            if context.timers:
+                timers = context.timers.items()
+                timeline.update(
+                    {key: timer and self._encode_timer(*timer) for key, timer in timers}
+                )
+        except (MemoryError, RecursionError):
+            raise
+        except Exception:
+            try:
+                if rollback is not None:
+                    rollback.roll_back()
+            except StateFailed as error:
+                raise _Fatal(error) from error.__cause__
+            raise
+        if rollback is not None:
+            # Redo it from its bytes, because the state may keep and mutate part of the command.
+            rollback.record(partial(self._apply_again, data, arguments), len(data))
+        return result
+
+    def _apply_again(self, data: bytes, arguments: tuple[Any, ...]) -> None:
+        self.program.apply(self.program.commands.decode(data), Context(*arguments))
+
+    def _encode_timer(self, when: float, command: Any) -> Timer:
+        if (needed := self.version_needed_by(command)) > self.version:
+            # The command must not just fail: older programs apply it and may have acknowledged it.
+            raise _Fatal(
+                f"the timer {command!r} does not exist in version {self.version} of the state: "
+                f"set it only if context.version >= {needed}"
+            )
+        # Normalize by re-encoding: one member may have 1 where a restored one has 1.0.
+        data = self.program.encode_command(command, for_timer=True)
+        return Timer(when, _encode(self.program.commands.decode(data)))
+
+    def _run_timers(self, *, skipped: bool = False) -> list[tuple[Any, Any]]:
+        """Apply the commands of the timers that are due, or drop them. Returns what was applied."""
+        applied = []
+        for timer, data in self.timeline.take_due():
+            if skipped:
+                continue
+            self.on_progress()
+            (command,) = self.commands_to_apply((data,))
+            if command is _UNREADABLE:
+                _log.warning("dropping a timer, because the active release lacks its command")
+                continue
+            try:
+                applied.append((command, self._apply_command(command, data, "", -timer)))
+            except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
+                self._failure(error)
+                if not isinstance(error, Refused):  # Nobody waits for its outcome.
+                    _log.error("the timer %r has failed: %r", command, error)
+        return applied
+
+    def counted_size(self) -> int | None:
+        """Return the size that counts towards the quota, or None if the state reports none."""
+        sized = self.program.sized
+        try:
+            return None if sized is None else int(sized.state_size())
+        except Exception:  # noqa: BLE001 - the user's code, which fails on every member
+            return None
+
+    def is_full(self) -> bool:
+        """Whether commands that make the state larger are refused."""
+        return (self.counted_size() or 0) >= self.quota_bytes
+
+    def _apply_at_quota(
+        self, sized: SizedState, command: Any, data: bytes, sender: str, number: int
+    ) -> Any:
+        if sized.grows_with(command) and self.is_full():
+            raise QuotaExceeded(
+                f"the state has reached its quota of {self.quota_bytes:,} bytes, and this command "
+                "would make it larger, so nothing was changed: delete data, or raise the quota"
+            )
+        return self._apply_command(command, data, sender, number)
+
+
+def _warn_of_slow_rollback(size: int) -> None:
+    _log.warning(
+        "each refused command rolls back a state of %d kB, which is slow. If all commands check "
+        "before they change anything, add `rollback = False` to the State's class",
+        size // 1000,
+    )
+
+
+def _unsupported_command(error: msgspec.DecodeError) -> UnsupportedVersion:
+    return UnsupportedVersion(
+        f"a command in the log cannot be read by this version of the state: {error}"
+    )
+
+
+def _skip_all(commands: Collection[bytes], _batch: SessionCommands) -> list[Outcome]:
+    return [_SKIPPED for _ in commands]

@@ -1,0 +1,249 @@
+"""Decodes stored states and commands without silently losing fields.
+
+msgspec ignores unknown fields and gives missing ones their defaults, so a renamed field would be
+read as empty. Here both are errors, at any depth, unless the state's version explains them
+(``docs/how_to/updates.md``):
+
+- Data from an older version goes through ``migrate``, and new fields get their defaults.
+- Data from a newer version that the cluster does not use yet may have new, still unused fields.
+
+Data that re-encodes to the same bytes has no such fields. This is the usual case, and skips the
+comparison with the type.
+"""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
+
+import msgspec
+from msgspec import ValidationError, inspect
+
+from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder
+
+T = TypeVar("T")
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode_builtins: Final = MsgpackDecoder(Any).decode
+
+_MAX_NAMED: Final = 4
+"""The maximum number of fields named in an error."""
+
+HasFields: TypeAlias = (
+    inspect.StructType | inspect.DataclassType | inspect.TypedDictType | inspect.NamedTupleType
+)
+
+
+class SchemaMismatch(ValidationError):
+    """Stored data does not match the fields of its type. The message says what to do."""
+
+
+class CommandDecoder(MsgpackDecoder[T], Generic[T]):
+    """``decode_all`` rejects unknown fields. Missing ones get their defaults, as in a call."""
+
+    def __init__(self, kind: Any) -> None:
+        super().__init__(kind)
+        self._type = inspect.type_info(kind)
+
+    def decode_all(self, items: Collection[bytes]) -> list[T]:
+        """:raises msgspec.DecodeError: an item is not a valid command, or has an unknown field"""
+        try:
+            for data in items:  # Calling ``decode`` on each would double the cost.
+                if len(data) > MAX_NESTING:
+                    self._require_shallow(data)
+            commands = [*map(self._decode, items)]
+        except DECODE_ERRORS as error:
+            raise msgspec.DecodeError(str(error)) from error
+        if not _encode(commands).endswith(b"".join(items)):
+            for data in items:
+                self.check(_decode_builtins(data))
+        return commands
+
+    def check(self, stored: Any) -> None:
+        """:raises SchemaMismatch: this command, as builtins, has an unknown field"""
+        if unknown := [one for one in _differences(stored, self._type) if one.is_unknown]:
+            raise SchemaMismatch(
+                f"{_name(unknown)}. If the program that wrote it is newer, update this one. "
+                "Otherwise put the field back: commands stay in the log. To change a command, add "
+                "a new one"
+            )
+
+
+class StateDecoder:
+    """Decodes the fields of a State.
+
+    :param version: the ``state_version`` of this program
+    :raises TypeError: msgspec cannot decode this type
+    """
+
+    def __init__(self, kind: type, version: int = 0) -> None:
+        self._name = kind.__name__
+        self._version = version
+        self._type = inspect.type_info(kind)
+        self._decode: Callable[[bytes], Any] = MsgpackDecoder(kind).decode
+        self._migrate: Callable[[Any, int], Any] | None = getattr(kind, "migrate", None)
+
+    def decode(self, data: bytes, written_by: int = 0) -> Any:
+        """Return a new state. Exceptions of ``migrate`` become a ``SchemaMismatch``.
+
+        :param written_by: the ``state_version`` of the program that encoded it
+        :raises msgspec.DecodeError: it is damaged, or does not fit
+        """
+        if written_by >= self._version or self._migrate is None:
+            try:
+                state = self._decode(data)
+            except ValidationError:
+                pass  # Reported below, with advice.
+            else:
+                if _encode(state) != data:
+                    self.fit(_decode_builtins(data), written_by)
+                return state
+        fitted = self.fit(_decode_builtins(data), written_by)
+        try:
+            return self._decode(_encode(fitted))
+        except ValidationError as error:
+            raise self.mismatch(str(error), written_by) from error
+
+    def fit(self, stored: Any, written_by: int) -> Any:
+        """Migrate a state that is given as builtins, and check its fields, but not their values.
+
+        :raises SchemaMismatch: a field is unknown or missing, or ``migrate`` has failed
+        """
+        if written_by < self._version and self._migrate is not None:
+            try:
+                stored = self._migrate(stored, written_by)
+            except MemoryError:
+                raise  # Other members may succeed.
+            except Exception as error:
+                raise SchemaMismatch(
+                    f"{self._name}.migrate(data, {written_by}) has raised {error!r}: correct it. "
+                    "It must be a static method. The stored data is unchanged"
+                ) from error
+            if stored is None:
+                raise SchemaMismatch(f"{self._name}.migrate must return the data")
+        found = list(_differences(stored, self._type))
+        if written_by < self._version:
+            found = [one for one in found if one.is_unknown or one.is_required]
+        elif written_by > self._version:
+            found = [one for one in found if not one.is_unknown]
+        if found:
+            only_new = not any(one.is_unknown or one.is_required for one in found)
+            raise self.mismatch(_name(found), written_by, only_new=only_new)
+        return stored
+
+    def require_all_fields(self, data: bytes) -> None:
+        """:raises SchemaMismatch: the encoded state does not have the fields of its type"""
+        if found := list(_differences(_decode_builtins(data), self._type)):
+            raise SchemaMismatch(
+                f"{_name(found)}: a value is not of the class that its annotation names"
+            )
+
+    def mismatch(self, error: str, written_by: int, *, only_new: bool = False) -> SchemaMismatch:
+        """Return the exception for this mismatch, with advice on how to fix it.
+
+        :param only_new: the data lacks only fields that have defaults
+        """
+        new_version = (
+            "make a new version (for a page, `wraft web release` does; otherwise give "
+            f"{self._name} `state_version: ClassVar[int] = {written_by + 1}`)"
+        )
+        migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"
+        if written_by > self._version:
+            advice = f"Version {written_by} of the state wrote it: update this program"
+        elif written_by < self._version:
+            advice = f"Undo the change, or {migrate}"
+        elif only_new:
+            advice = f"If you added it, {new_version}: then it gets its default"
+        else:
+            advice = f"Undo the change, or {new_version} and {migrate}"
+        return SchemaMismatch(f"{error}. {advice}. The stored data is unchanged")
+
+
+class _Difference(NamedTuple):
+    owner: str
+    field: str
+    is_unknown: bool
+    """If False, the field is missing."""
+    is_required: bool = False
+
+
+def _name(differences: Iterable[_Difference]) -> str:
+    messages = dict.fromkeys(
+        f"{one.owner} has no field `{one.field:.60}`, which is stored"
+        if one.is_unknown
+        else f"the field `{one.field}` of {one.owner} is not stored"
+        for one in differences
+    )
+    return "; ".join(list(messages)[:_MAX_NAMED])
+
+
+def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
+    """Yield the unknown and the missing fields. Values of a wrong type are left to msgspec."""
+    todo = [(stored, kind)]  # Iterative, because data can nest beyond the recursion limit.
+    while todo:
+        stored, kind = todo.pop()
+        if not isinstance(stored, dict | list | tuple):
+            continue
+        if isinstance(kind, HasFields):
+            values = _by_name(stored, kind)
+            if values is None:
+                continue
+            is_sparse = isinstance(kind, inspect.TypedDictType) or (
+                isinstance(kind, inspect.StructType) and kind.cls.__struct_config__.omit_defaults
+            )
+            missing = []
+            for field in kind.fields:
+                if field.encode_name in values:
+                    todo.append((values.pop(field.encode_name), field.type))
+                elif field.required or not (is_sparse or _may_be_unset(field)):
+                    missing.append(field)
+            owner = kind.cls.__name__
+            yield from (_Difference(owner, str(name), is_unknown=True) for name in values)
+            for field in missing:
+                yield _Difference(owner, field.name, is_unknown=False, is_required=field.required)
+        else:
+            todo.extend(_parts(stored, kind))
+
+
+def _may_be_unset(field: inspect.Field) -> bool:
+    """``inspect`` reports the default ``UNSET``, which is never stored, as no default."""
+    return field.default is field.default_factory is msgspec.NODEFAULT
+
+
+def is_array(kind: HasFields) -> bool:
+    """Whether the fields are stored in order, without names."""
+    return isinstance(kind, inspect.NamedTupleType) or getattr(kind, "array_like", False)
+
+
+def _by_name(stored: dict[Any, Any] | Sequence[Any], kind: HasFields) -> dict[Any, Any] | None:
+    """Return the stored fields without the tag, or None if they belong to another type."""
+    if isinstance(stored, dict) == is_array(kind):
+        return None
+    tag, tag_field = getattr(kind, "tag", None), getattr(kind, "tag_field", None)
+    if isinstance(stored, dict):
+        values = dict(stored)
+    else:
+        names = [tag_field] * (tag is not None) + [field.encode_name for field in kind.fields]
+        names += [f"number {place + 1}" for place in range(len(kind.fields), len(stored))]
+        values = dict(zip(names, stored, strict=False))
+    return values if tag is None or values.pop(tag_field, tag) == tag else None
+
+
+def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]]:
+    """Return a container's items with their types, or a union's value with each possible type."""
+    if isinstance(kind, inspect.Metadata):
+        return [(stored, kind.type)]
+    if isinstance(kind, inspect.UnionType):
+        return [(stored, one) for one in kind.types]
+    if isinstance(stored, dict):
+        if isinstance(kind, inspect.DictType):
+            return [*_each(stored, kind.key_type), *_each(stored.values(), kind.value_type)]
+    elif isinstance(kind, inspect.CollectionType):
+        return _each(stored, kind.item_type)
+    elif isinstance(kind, inspect.TupleType):
+        return zip(stored, kind.item_types, strict=False)
+    return ()
+
+
+def _each(items: Iterable[Any], kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]]:
+    if isinstance(kind, inspect.StrType | inspect.IntType | inspect.BytesType):
+        return ()
+    return [(item, kind) for item in items]

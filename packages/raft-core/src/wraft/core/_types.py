@@ -1,0 +1,176 @@
+"""Basic types, log entries, the names of members, and the arithmetic of terms."""
+
+import re
+from enum import StrEnum
+from typing import Annotated, Final, Literal, TypeAlias
+
+from msgspec import Meta, Struct
+
+# Decoders enforce these ranges, so that no peer or client can introduce an unencodable value.
+
+MAX_COUNT: Final = 2**63 - 1
+Count: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
+"""Any integer in a message. MessagePack can still encode the sum of two."""
+
+FirstNumber: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT // 2)]
+"""The start of a sequence of numbers, low enough that all later ones are still a ``Count``."""
+
+MAX_NAME: Final = 128
+Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
+"""An id or a name in a message, which the receiver may store or forward."""
+
+MAX_METADATA_BYTES: Final = 96 * 1024
+"""The maximum encoded size of the metadata, in addition to ``MAX_CONFIGURATION_BYTES``."""
+
+CLOSED: Final = "link"
+"""The name of the metadata that closes a cluster: no command follows it (``Status.closed``)."""
+
+MAX_REQUESTER: Final = 256
+Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
+"""Who requested a change, as text for the audit log."""
+
+NodeId: TypeAlias = Name
+"""A member's random id, which is never reused. It can begin with a name: see ``name_of``."""
+
+Term: TypeAlias = Count
+"""The bits above the lower 52 are the generation: see ``generation_of``."""
+
+Index: TypeAlias = Count
+"""The position of an entry in the log. The first entry has index 1; 0 is before it."""
+
+MAX_TIME: Final = 2**57
+Time: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_TIME)]
+"""Microseconds since 1970, up to the year 6536."""
+
+WriteId: TypeAlias = int
+"""Numbers the writes of one incarnation of a member; 0 means no write."""
+
+RequestId: TypeAlias = Count
+"""Identifies a proposal or read of one incarnation of a member."""
+
+
+class Role(StrEnum):
+    """The role of a member (paper, 5.1). A pre-candidate asks for pre-votes (thesis, 9.6).
+
+    A learner is a follower that does not vote. Only ``Status`` shows it.
+    """
+
+    FOLLOWER = "follower"
+    PRE_CANDIDATE = "pre_candidate"
+    CANDIDATE = "candidate"
+    LEADER = "leader"
+    LEARNER = "learner"
+
+
+LEADER: Final = Role.LEADER
+FOLLOWER: Final = Role.FOLLOWER
+"""For hot paths: on Python 3.11 a global name is 14 times faster than an enum member."""
+
+# --- entries, which have the same form in messages, records and snapshots -------------------------
+
+NOOP: Final = 0
+"""A leader's first entry. It can commit earlier entries only by committing one from its own term
+(paper, 5.4.2 and 8).
+"""
+COMMAND: Final = 1
+CONFIGURATION: Final = 2
+SKIPPED: Final = 3
+"""A COMMAND that an operator has skipped (``wraft.core.recovery``). Its commands fail."""
+
+EntryKind: TypeAlias = Literal[0, 1, 2, 3]
+
+
+class Entry(Struct, frozen=True, array_like=True, gc=False):
+    """A log entry. Its kind determines what ``data`` contains; a NOOP has none.
+
+    ``time`` is when the leader appended a COMMAND (``_driver.log_clock``).
+    """
+
+    index: Index
+    term: Term
+    kind: EntryKind
+    data: bytes
+    time: Time = 0
+
+
+class Release(Struct, frozen=True, array_like=True, gc=False):
+    """One version of the code of an app's State (``_state_machine.releases``).
+
+    The hash of the code tells apart releases that two branches made with the same number.
+    """
+
+    number: Count
+    hash: Name
+
+
+# --- names --------------------------------------------------------------------------------------
+
+_NAMED: Final = re.compile(r"(.+)-[0-9a-f]{8}")
+
+
+def name_of(node_id: NodeId) -> str:
+    """Return the name of a member, or "" if it has none.
+
+    A name outlives the member's storage. The id of a named member is the name, a hyphen and 8
+    random hexadecimal digits, like "db1-9c81d2e0". A member that loses its storage restarts with
+    the same name and a new id, and the leader lets it replace the old member once that is gone
+    (``_consensus.membership.automatic``).
+    """
+    match = _NAMED.fullmatch(node_id)
+    return "" if match is None else match[1]
+
+
+KEEPER_PREFIX: Final = "@"
+"""The prefix that distinguishes the id of a keeper (``wraft.core._keeper``) from a member's."""
+
+
+def is_keeper(node_id: NodeId) -> bool:
+    """Whether this is the id of a keeper. A keeper picks a random id for each new copy."""
+    return node_id.startswith(KEEPER_PREFIX)
+
+
+# --- terms --------------------------------------------------------------------------------------
+
+GENERATION_BITS: Final = 52
+
+RANDOM_BITS: Final = 28
+"""Once keepers have voted, the lowest bits of a term are random (``extensions.keepers``)."""
+
+MAX_TERM_LEAP: Final = 2**48
+"""How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
+large steps (``extensions.keepers``), and this allows for a million elections."""
+
+MAX_GENERATION_LEAP: Final = 2**10
+"""How many generations a member can miss."""
+
+
+def generation_of(term: Term) -> int:
+    """Return the number of forced recoveries of the cluster (``wraft.core.recovery``)."""
+    return term >> GENERATION_BITS
+
+
+def term_text(term: Term) -> str:
+    """Format a term for display, without its random part: "7", or "kept-3 of generation 1"."""
+    generation, number = divmod(term, 2**GENERATION_BITS)
+    text = f"kept-{number >> RANDOM_BITS}" if number >> RANDOM_BITS else str(number)
+    return f"{text} of generation {generation}" if generation else text
+
+
+def next_generation(term: Term) -> Term:
+    """Return the first term of the next generation. No election reaches it."""
+    return (generation_of(term) + 1) << GENERATION_BITS
+
+
+def begins_generation(term: Term) -> bool:
+    """Whether this term came from ``next_generation``, and so from a forced recovery."""
+    return term > 0 and term == generation_of(term) << GENERATION_BITS
+
+
+def is_plausible_term(term: Term, own: Term) -> bool:
+    """Whether a message's term is plausible, given the receiver's term ``own``.
+
+    Accepting a bogus term could exhaust the range of terms, or spill into the next generation.
+    """
+    generations = generation_of(term) - generation_of(own)
+    start = generation_of(term) << GENERATION_BITS if generations else own
+    return term - start <= MAX_TERM_LEAP and generations <= MAX_GENERATION_LEAP

@@ -1,0 +1,99 @@
+"""A read-only replica, which is not a member and needs neither Raft nor a storage."""
+
+from collections.abc import Callable, Iterable
+from typing import Generic, TypeVar
+
+from wraft.core._consensus.configuration import Configuration, decode_configuration
+from wraft.core._consensus.log import Snapshot
+from wraft.core._consensus.membership.other_clusters import are_other_apps, wrong_app
+from wraft.core._driver.apply import apply_again, install
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import CONFIGURATION, Entry, Index, Term
+from wraft.core.errors import RaftError
+from wraft.core.interfaces import State
+
+S = TypeVar("S", bound=State)
+
+
+class Viewer(Generic[S]):
+    """Applies a snapshot and committed entries to ``state``, as a member does.
+
+    ``wraft.transport.keeper.follow`` supplies them, and checks that they are authentic and belong
+    to a single history. The attributes are read-only.
+
+    :param state: a new, empty state
+    :raises InvalidState: see ``Node``
+    """
+
+    def __init__(self, state: S) -> None:
+        self.state = state
+        self.index: Index = 0
+        """The last entry that ``state`` includes."""
+        self.term: Term = 0
+        self.configuration = Configuration()
+        """The configuration in effect at ``index``, which names the cluster and generation."""
+        self.error: RaftError | None = None
+        """Why it has stopped: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``.
+        ``state`` may then be incomplete or wrong: do not show it.
+        """
+        self._machine = StateMachine(state)
+        self._empty = Snapshot(0, 0, 0, self.configuration, self._machine.snapshot())
+        self._observers: list[Callable[[], object]] = []
+
+    def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
+        """Call ``callback`` after each change of the attributes. It must not raise.
+
+        :returns: a function that unsubscribes
+        """
+        self._observers.append(callback)
+        return lambda: self._observers.remove(callback)
+
+    def reset(self) -> None:
+        """Return to the empty state, when the keepers have a different cluster or generation."""
+        self.restore(self._empty)
+
+    def restore(self, snapshot: Snapshot) -> None:
+        """Replace the state, even with an older one, and set or clear ``error``."""
+        try:
+            self._check_app(snapshot.configuration)
+            install(snapshot, self._machine)
+        except RaftError as error:
+            self.error = error
+        else:
+            self.index, self.term, self.error = snapshot.index, snapshot.term, None
+            self.configuration = snapshot.configuration
+        self._notify()
+
+    def apply(self, entries: Iterable[Entry]) -> None:
+        """Apply those of these committed entries that follow ``index`` without a gap.
+
+        Sets ``error`` if an entry cannot be applied, and does nothing while ``error`` is set.
+        """
+        before = self.index, self.error
+        if self.error is not None:
+            return
+        try:
+            for entry in entries:
+                if entry.index == self.index + 1:
+                    self._apply(entry)
+            self._machine.update_state()
+        except RaftError as error:
+            self.error = error
+        if (self.index, self.error) != before:
+            self._notify()
+
+    def _apply(self, entry: Entry) -> None:
+        configuration = self.configuration
+        if entry.kind == CONFIGURATION:
+            configuration = decode_configuration(entry.data)
+            self._check_app(configuration)
+        apply_again((entry,), self._machine)
+        self.index, self.term, self.configuration = entry.index, entry.term, configuration
+
+    def _check_app(self, configuration: Configuration) -> None:
+        if are_other_apps(configuration.app, self._machine.app):
+            raise wrong_app("the cluster", configuration.app, self._machine.app)
+
+    def _notify(self) -> None:
+        for callback in tuple(self._observers):
+            callback()

@@ -1,0 +1,147 @@
+"""Unstable: what WRaft's other packages need from this one. It may change in any release."""
+
+from typing import TYPE_CHECKING
+
+from wraft.core._checks import (
+    check_flag,
+    check_methods,
+    check_node_id,
+    check_number,
+    check_type,
+    printable,
+)
+from wraft.core._clients import ClientPort, NodeThread
+from wraft.core._consensus import log
+from wraft.core._consensus.effects import Proposed
+from wraft.core._consensus.log import IncomingSnapshot
+from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.commands import Guess, NotOptimistic, commands_of
+from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
+from wraft.core._state_machine.stored import (
+    CommandDecoder,
+    HasFields,
+    SchemaMismatch,
+    StateDecoder,
+    is_array,
+)
+from wraft.core._types import (
+    CLOSED,
+    COMMAND,
+    CONFIGURATION,
+    GENERATION_BITS,
+    KEEPER_PREFIX,
+    MAX_COUNT,
+    MAX_METADATA_BYTES,
+    MAX_NAME,
+    NOOP,
+    Count,
+    Entry,
+    FirstNumber,
+    Index,
+    Name,
+    RequestId,
+    Term,
+    generation_of,
+    term_text,
+)
+from wraft.core._wire.messages import (
+    EXPIRED,
+    FAILED,
+    NO_HEADER,
+    NOT_LEADER,
+    Answer,
+    AppendEntries,
+    AppendReply,
+    FetchLog,
+    FetchReply,
+    Header,
+    InstallSnapshot,
+    Removal,
+    SnapshotReply,
+)
+
+if TYPE_CHECKING:
+    from wraft.core._consensus.membership.other_clusters import are_separate
+    from wraft.core._consensus.quorum import is_quorum
+    from wraft.core._determinism import check_migrate
+    from wraft.core._determinism.values import difference
+    from wraft.core._keeper import (
+        MAX_FETCH_BYTES,
+        Keeper,
+        KeeperReply,
+        KeeperRequest,
+        KeeperState,
+        is_removed,
+    )
+    from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
+    from wraft.core._state_machine.introspection import (
+        app_name_of,
+        apply_function,
+        serializer_of,
+        types_of_apply,
+    )
+    from wraft.core._state_machine.releases import (
+        RELEASE_NAME,
+        RELEASES,
+        extract,
+        read_release,
+        release_name,
+        releases_in,
+        releases_of,
+        stored_version,
+    )
+    from wraft.core._state_machine.timeline import Contents, Timeline, Timer
+    from wraft.core._wire.codec import (
+        decode_any_message,
+        decode_header,
+        decode_message,
+        encode_header,
+        encode_message,
+    )
+else:
+    _LAZY = {
+        "_consensus.membership.other_clusters": ["are_separate"],
+        "_consensus.quorum": ["is_quorum"],
+        "_determinism": ["check_migrate"],
+        "_determinism.values": ["difference"],
+        "_keeper": [
+            "Keeper",
+            "KeeperReply",
+            "KeeperRequest",
+            "KeeperState",
+            "MAX_FETCH_BYTES",
+            "is_removed",
+        ],
+        "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
+        "_state_machine.introspection": [
+            "app_name_of",
+            "apply_function",
+            "serializer_of",
+            "types_of_apply",
+        ],
+        "_state_machine.releases": [
+            "RELEASES",
+            "RELEASE_NAME",
+            "extract",
+            "read_release",
+            "release_name",
+            "releases_in",
+            "releases_of",
+            "stored_version",
+        ],
+        "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
+        "_wire.codec": [
+            "decode_any_message",
+            "decode_header",
+            "decode_message",
+            "encode_header",
+            "encode_message",
+        ],
+    }
+
+    def __getattr__(name: str) -> object:
+        """Import lazily, so that pages and `wraft get` load only what they use."""
+        for module, names in _LAZY.items():
+            if name in names:
+                return getattr(__import__(f"wraft.core.{module}", fromlist=[name]), name)
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -1,0 +1,157 @@
+"""`wraft new` creates a cluster key; `wraft token` creates, lists and revokes client tokens."""
+
+from __future__ import annotations
+
+import datetime as dt
+import re
+import shlex
+from pathlib import Path
+from typing import Any, Final
+
+import click
+
+from wraft.cli.unstable.options import Decorator, combine, option
+from wraft.node._cli.subcommand import (
+    InvalidArgument,
+    Options,
+    Subcommand,
+    Subcommands,
+    find_member,
+    format_table,
+    json_option,
+    request_options,
+    write_result,
+)
+from wraft.node._client.command_connection import call_member
+from wraft.node._data_directory import write_file
+from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
+from wraft.node._service.rights import Rights
+from wraft.transport.common import Kind, new_key
+from wraft.transport.common.unstable.client_token import ClientToken
+
+
+def _out_option(reader: str) -> Decorator:
+    """Add `--out FILE`, for a secret that the option `reader` reads."""
+    text = f"write to a new file, readable only by you, for use with {reader}"
+    return option("--out FILE", text, type=Path)
+
+
+@click.command(cls=Subcommand)
+@option("--kept", "for a cluster in which keepers vote and store the log. This cannot be changed")
+@_out_option("--key-file")
+@json_option
+def new(options: Options, out: Path | None, *, kept: bool) -> None:
+    """Create a cluster key and print it. It is stored nowhere else."""
+    key = new_key(kind=Kind.KEPT if kept else Kind.DEVICES)
+    if out is None:
+        write_result(options, key, cluster_key=key)
+    else:
+        with write_file(out, InvalidArgument) as file:
+            file.write(f"{key}\n".encode())
+
+
+# --- tokens ---------------------------------------------------------------------------------------
+
+_UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
+
+
+def _prefix(text: str) -> str:
+    if not text:  # from an unset variable, for example
+        raise ValueError("the prefix is empty: use --read-all or --write-all")
+    return text
+
+
+def _duration(text: str) -> float:
+    match = re.fullmatch("([1-9][0-9]{0,5})([smhd])", text)
+    if match is None:
+        raise ValueError(f"{text} is not a duration like 90s, 15m, 12h or 30d")
+    return float(int(match[1]) * _UNITS[match[2]])
+
+
+def _prefix_options(right: str, allows: str) -> Decorator:
+    text = f"{allows} all names with this prefix (can be repeated)"
+    return combine(
+        option(f"--{right} PREFIX", text, type=_prefix, multiple=True),
+        option(f"--{right}-all", f"{allows} all names"),
+    )
+
+
+token: Final = Subcommands(help="Create, list or revoke client tokens.")
+
+
+@token.command(writes=True)
+@_prefix_options("read", "read and watch")
+@_prefix_options("write", "write, lock, queue and read")
+@option("--propose", "read a custom State and propose commands to it")
+@option(
+    "--admin",
+    "view the status, take backups, and manage members and tokens. An admin can grant "
+    "itself any other right",
+)
+@option("--name NAME", "a label for the token list and the log")
+@option("--expires TIME", "such as 90s, 15m, 12h or 30d (default: never)", type=_duration)
+@_out_option("--token-file")
+@request_options()
+def create(
+    options: Options, name: str | None, expires: float | None, out: Path | None, **given: Any
+) -> None:
+    """Create a token and print it. It cannot be shown again."""
+    read = ("",) if given["read_all"] else given["read"]
+    write = ("",) if given["write_all"] else given["write"]
+    rights = Rights(read, write, given["propose"], given["admin"])
+    if rights == Rights():
+        raise InvalidArgument(
+            "specify at least one right: --read PREFIX, --write PREFIX, --propose or --admin"
+        )
+    member = find_member(options)
+    request = CreateToken(options.timeout, rights, name or "", expires)
+    if out is None:
+        secret = call_member(member, request)
+        write_result(options, secret, id=ClientToken(secret).id, token=secret)
+        return
+    with write_file(out, InvalidArgument) as file:  # first: a bad path wastes no token
+        secret = call_member(member, request)
+        file.write(f"{secret}\n".encode())
+    token_id = ClientToken(secret).id
+    write_result(options, f"Created the token {token_id}.", id=token_id)
+
+
+@token.command("list")
+@request_options()
+def list_tokens(options: Options) -> None:
+    """Show all tokens, without their secrets."""
+    tokens = call_member(find_member(options), ListTokens(options.timeout))
+    rows = [("ID", "NAME", "STATE", "ENDS (UTC)", "RIGHTS")]
+    rows += [(t.id, t.name, t.state, _date(t.ends), _options(t.rights)) for t in tokens]
+    write_result(options, "\n".join(format_table(rows)), tokens=tokens)
+
+
+@token.command(writes=True)
+@click.argument("token_id", metavar="[ID]", required=False)
+@option("--all", "revoke all tokens, as after a leak of the cluster key or an admin token", "every")
+@request_options()
+def revoke(options: Options, token_id: str | None, *, every: bool) -> None:
+    """Revoke a token permanently. This ends its connections, watches and locks."""
+    if every == (token_id is not None):
+        raise InvalidArgument("pass either an ID from `wraft token list`, or --all")
+    ids = call_member(find_member(options), RevokeToken(options.timeout, token_id))
+    text = "All tokens are revoked." if every else f"Revoked the token {ids[0]}."
+    write_result(options, text, revoked=ids)
+
+
+def _date(time: float | None) -> str:
+    if time is None:
+        return "never"
+    try:
+        return f"{dt.datetime.fromtimestamp(time, dt.UTC):%Y-%m-%d %H:%M}"
+    except (OverflowError, ValueError, OSError):
+        return "after 9999"
+
+
+def _options(rights: Rights) -> str:
+    """Return the options that would create a token with these rights."""
+    words: list[str] = []
+    for flag, prefixes in ("--read", rights.read), ("--write", rights.write):
+        for prefix in prefixes:
+            words += [flag, prefix] if prefix else [f"{flag}-all"]
+    return shlex.join(words + ["--propose"] * rights.propose + ["--admin"] * rights.admin)

@@ -1,0 +1,47 @@
+"""`wraft propose` and `wraft state` work with any State, using JSON for commands and results."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+import msgspec
+
+from wraft.node._cli.subcommand import (
+    InvalidArgument,
+    Options,
+    Subcommand,
+    find_member,
+    local_option,
+    request_options,
+    write_json,
+)
+from wraft.node._client.command_connection import call_member
+from wraft.node._member.requests import GetState, Propose
+from wraft.transport.common import JsonDecoder
+
+
+@click.command(cls=Subcommand, writes=True)
+@click.argument("command_json", metavar="JSON")
+@request_options()
+def propose(options: Options, command_json: str) -> None:
+    """Apply a command to the state, and print its result.
+
+    JSON is a command such as {"type": "add", "id": "...", "title": "..."}, or - for standard input.
+    """
+    text = sys.stdin.read() if command_json == "-" else command_json
+    try:
+        command = bytes(JsonDecoder(msgspec.Raw).decode(text))
+    except msgspec.DecodeError as error:
+        raise InvalidArgument(f"the command is not valid JSON: {error}") from error
+    result = call_member(find_member(options), Propose(command, options.timeout))
+    write_json(result)
+
+
+@click.command(cls=Subcommand)
+@local_option
+@request_options()
+def state(options: Options, *, local: bool) -> None:
+    """Print the replicated state as JSON."""
+    replicated = call_member(find_member(options), GetState(options.timeout, local))
+    write_json(replicated, indent=0 if options.json else 2)

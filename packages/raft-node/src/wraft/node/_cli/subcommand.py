@@ -1,0 +1,369 @@
+"""The options, output and exit codes that all subcommands share."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, Final
+
+import click
+import msgspec
+
+from wraft.cli.unstable.options import Command, Decorator, combine, option
+from wraft.coordination import CoordinationError
+from wraft.core import InvalidConfig, RaftError
+from wraft.core.unstable import MAX_COUNT, printable
+from wraft.node._client.client import Client, Connector, connector
+from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
+from wraft.node._service.control_socket import LocalConnector
+from wraft.transport.common import InvalidInvitationError, is_member_name
+from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable.cluster_key import hide_keys, parse_keys
+from wraft.transport.common.unstable.member_id import NAME_DESCRIPTION
+
+EXIT_CODES: Final = (
+    "Exit codes: 0 success; 1 refused or failed, nothing was changed; 2 usage error; 3 no member "
+    "is running there; 4 outcome unknown; 5 no leader, nothing was changed; 6 this member was "
+    "removed; 7 no such key (get); 8 a copy of this member's data has been used; 9 the lock was "
+    "lost; 10 the cluster is degraded (status); 11 permission denied; 20 another program holds the "
+    "lock. Otherwise, `lock` exits with the exit code of its command."
+)
+
+
+KEY_VARIABLE: Final = "WRAFT_KEY"
+TOKEN_VARIABLE: Final = "WRAFT_TOKEN"  # noqa: S105 - a name
+INTRODUCER_VARIABLE: Final = "WRAFT_INTRODUCER"
+DATA_VARIABLE: Final = "WRAFT_DATA"
+SERVER_VARIABLE: Final = "WRAFT_SERVER"
+REQUEST_TIMEOUT: Final = 10.0
+"""The default `--timeout`, in seconds."""
+
+
+class InvalidArgument(NodeError):
+    """An argument is missing or invalid."""
+
+
+class Options(msgspec.Struct, frozen=True):
+    """The options that many subcommands share. Those that a subcommand lacks have the default."""
+
+    data: Path | None = None
+    server: str | None = None
+    token_file: Path | None = None
+    key_file: Path | None = None
+    certificates: list[Path] | None = None
+    json: bool = False
+    timeout: float = REQUEST_TIMEOUT
+
+
+@contextmanager
+def _hiding_keys() -> Iterator[None]:
+    """Redact cluster keys from click's error messages, which echo invalid arguments."""
+    try:
+        yield
+    except click.UsageError as error:
+        raise click.UsageError(hide_keys(error.format_message()), error.ctx) from None
+
+
+class Subcommand(Command):
+    """Calls its function with `Options` and its other parameters, and turns errors into exit codes.
+
+    :param writes: whether it changes the cluster or a file, in which case an unexpected error means
+        that the outcome is unknown
+    """
+
+    def __init__(
+        self, callback: Callable[..., int | None], *, writes: bool = False, **settings: Any
+    ) -> None:
+        super().__init__(epilog=EXIT_CODES, **settings)
+        self._run = callback
+        self._writes = writes
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        with _hiding_keys():
+            return super().parse_args(ctx, args)
+
+    def invoke(self, ctx: click.Context) -> int | None:
+        own = dict(ctx.params)
+        shared = {name: own.pop(name) for name in Options.__struct_fields__ if name in own}
+        as_json = shared["json"]
+        try:
+            return self._run(Options(**shared), **own)
+        except (InvalidArgument, InvalidConfig) as error:
+            return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
+        except (NodeError, RaftError, CoordinationError) as error:
+            return _fail(exit_code_of(error), error, str(error), as_json=as_json)
+        except Exception as error:
+            if isinstance(error, UnicodeEncodeError) and error.encoding == "utf-8":
+                text = "an argument is not valid UTF-8: encode binary data, for example with base64"
+                return _fail(ExitCode.USAGE, InvalidArgument(text), text, as_json=as_json)
+            if self._writes:  # For example, the result cannot be printed.
+                text = f"{error!r}: the command may have been applied"
+                return _fail(ExitCode.OUTCOME_UNKNOWN, error, text, as_json=as_json)
+            if not isinstance(error, OSError):  # File errors were already converted.
+                raise
+            return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
+        except KeyboardInterrupt:  # click would print an empty line.
+            return 130
+
+
+class Subcommands(click.Group):
+    """A group such as `wraft members`."""
+
+    command_class = Subcommand
+
+    def invoke(self, ctx: click.Context) -> Any:
+        with _hiding_keys():
+            return super().invoke(ctx)
+
+
+def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
+    if code in {ExitCode.USAGE, ExitCode.NOT_RUNNING}:  # These echo arguments.
+        message = hide_keys(message)
+    if as_json:
+        value = {"error": name_of_error(error), "message": message, "exit": int(code)}
+        write_notice(msgspec.json.encode(value).decode())
+    else:
+        write_notice(f"wraft: {message}")
+    return int(code)
+
+
+# --- options --------------------------------------------------------------------------------------
+
+
+def _directory(text: str) -> Path:
+    if not text:  # from an unset variable, for example. `Path` would take the current directory
+        raise ValueError("the name of the directory is empty")
+    return Path(text)
+
+
+def seconds(text: str) -> float:
+    """Parse a positive number of seconds. Unlike `click.FloatRange`, it rejects NaN."""
+    value = float(text)
+    if not 0 < value < float("inf"):
+        raise ValueError(f"{text} is invalid: the time must be above 0 seconds")
+    return value
+
+
+def member_name(text: str) -> str:
+    """Return a valid member name, or raise `ValueError`."""
+    if not is_member_name(text):
+        raise ValueError(f"{text!r} is invalid: a name has {NAME_DESCRIPTION}")
+    return text
+
+
+COUNT: Final = click.IntRange(0, MAX_COUNT)
+"""A number that fits in a request."""
+
+certificates_option: Final = option(
+    "--certificates DIR",
+    "use your own TLS certificates: a directory containing cert.pem, its private key in key.pem, "
+    "and the cluster's certificate authority in ca.pem",
+    type=lambda text: [_directory(text) / f"{name}.pem" for name in ("cert", "key", "ca")],
+)
+data_option: Final = option(
+    "--data DIR", f"the member's data directory (default: ${DATA_VARIABLE})", type=_directory
+)
+json_option: Final = option(
+    "--json", "print JSON. Errors other than syntax errors go to standard error, also as JSON"
+)
+local_option: Final = option(
+    "--local",
+    "read this member's local copy, which works without a leader but may be stale (default: a "
+    "linearizable read)",
+)
+member_options: Final = combine(
+    data_option,
+    option(
+        "--server HOST:PORT,...",
+        "connect to a member over TCP instead of through --data; the other members are "
+        f"discovered from it (default: ${SERVER_VARIABLE})",
+    ),
+    option(
+        "--token-file FILE",
+        f"a file containing a client token, for --server (default: ${TOKEN_VARIABLE})",
+        type=Path,
+    ),
+    option(
+        "--key-file FILE",
+        "a file containing the cluster key, instead of a token. Works even without a leader, "
+        f"but not for put, get, delete, watch or lock (default without a token: ${KEY_VARIABLE})",
+        type=Path,
+    ),
+    certificates_option,
+    json_option,
+)
+
+
+def request_options(timeout: float = REQUEST_TIMEOUT) -> Decorator:
+    """Add the options of every command that sends a request to a running member."""
+    text = "how long to wait for the cluster"
+    return combine(member_options, option("--timeout SECONDS", text, type=seconds, default=timeout))
+
+
+# --- the member, and the credentials --------------------------------------------------------------
+
+
+def data_directory(options: Options) -> Path:
+    """Return the data directory from `--data` or the environment, or raise `InvalidArgument`."""
+    if options.data is not None:
+        return options.data
+    if from_environment := os.environ.get(DATA_VARIABLE):
+        return Path(from_environment)
+    has_server = "server" in click.get_current_context().params
+    other = ", or pass --server HOST:PORT and --token-file FILE" if has_server else ""
+    raise InvalidArgument(f"no data directory: pass --data DIR, or set {DATA_VARIABLE}{other}")
+
+
+def find_member(options: Options, *, takes_token: bool = True) -> Connector:
+    """Return a connector for the member that the options specify.
+
+    :param takes_token: False for a command that cannot be run with a token
+    :raises InvalidArgument: the options are incomplete or conflicting
+    """
+    server = _server(options)
+    if server is None:
+        return LocalConnector(data_directory(options))
+    credential = _credential(options, takes_token=takes_token)
+    with _errors_of_server():
+        return connector(server, credential, options.certificates)
+
+
+def _credential(options: Options, *, takes_token: bool) -> ClientToken | Sequence[str]:
+    """Return a token or the cluster key, preferring options to variables, then tokens to keys."""
+    if options.token_file and not takes_token:
+        raise InvalidArgument(
+            "this command cannot be run with a token: pass --key-file FILE, or --data DIR"
+        )
+    if takes_token and not options.key_file:
+        if options.token_file or TOKEN_VARIABLE in os.environ:  # An empty one is an error.
+            return ClientToken(_token(options.token_file))
+        if KEY_VARIABLE not in os.environ:
+            raise InvalidArgument(
+                f"--server needs --token-file FILE or {TOKEN_VARIABLE}; or the cluster key, in "
+                f"--key-file FILE or {KEY_VARIABLE}"
+            )
+    return cluster_keys(options.key_file)
+
+
+def make_client(options: Options) -> Client:
+    """Return an unconnected client for these options. Raises the same errors as `find_member`."""
+    server = _server(options)
+    if server is None:
+        return Client(data_directory=data_directory(options), timeout=options.timeout)
+    if options.key_file is not None:
+        raise InvalidArgument(
+            "this command takes a token, not the cluster key: pass --token-file FILE. `wraft token "
+            "create` creates one"
+        )
+    token = _token(options.token_file)
+    with _errors_of_server():
+        return Client(server, token, certificates=options.certificates, timeout=options.timeout)
+
+
+@contextmanager
+def _errors_of_server() -> Iterator[None]:
+    try:
+        yield
+    except ValueError as error:
+        raise InvalidArgument(f"--server: {error}") from error
+    except OSError as error:
+        raise InvalidArgument(f"the certificates cannot be used: {error}") from error
+
+
+def _server(options: Options) -> str | None:
+    """Return the addresses of `--server`, or None for a local member."""
+    if options.token_file and options.key_file:
+        raise InvalidArgument("pass --token-file or --key-file, not both")
+    server = options.server
+    if server is not None and options.data is not None:
+        raise InvalidArgument("pass --data or --server, not both")
+    if server is None and options.data is None:
+        return os.environ.get(SERVER_VARIABLE)
+    return server
+
+
+def cluster_keys(file: Path | None) -> tuple[str, ...]:
+    """Return the cluster key from `--key-file` or the environment, or two during a rotation.
+
+    :raises InvalidArgument: there is none
+    """
+    if file is not None:
+        text = _read_secret(file, "key", KEY_VARIABLE)
+    elif not (text := os.environ.get(KEY_VARIABLE, "")):
+        raise InvalidArgument(
+            f"no cluster key: pass --key-file FILE, or set {KEY_VARIABLE}. `wraft new --out FILE` "
+            "creates a key for a new cluster"
+        )
+    try:
+        return parse_keys(text)
+    except InvalidInvitationError as error:
+        raise InvalidArgument(f"the cluster key is invalid: {error}") from error
+
+
+def _token(file: Path | None) -> str:
+    """Return the token from `--token-file` or the environment, or raise `InvalidArgument`."""
+    if file is not None:
+        text = _read_secret(file, "token", TOKEN_VARIABLE)
+    elif not (text := os.environ.get(TOKEN_VARIABLE, "")):
+        raise InvalidArgument(
+            f"--server needs a token: pass --token-file FILE, or set {TOKEN_VARIABLE}. `wraft "
+            "token create` creates one"
+        )
+    try:
+        ClientToken(text)
+    except ValueError as error:
+        raise InvalidArgument(f"{'--token-file' if file else TOKEN_VARIABLE}: {error}") from error
+    return text
+
+
+def _read_secret(file: Path, what: str, variable: str) -> str:
+    try:
+        return file.read_text()
+    except OSError as error:
+        # Omit the file name, in case the secret itself was passed by mistake.
+        raise InvalidArgument(
+            f"--{what}-file: the file cannot be read: {error.strerror}. Pass the path of a file "
+            f"that contains the {what}, or put the {what} itself in {variable}"
+        ) from None
+    except UnicodeError:
+        raise InvalidArgument(f"--{what}-file: {file} is not a text file") from None
+
+
+# --- output ---------------------------------------------------------------------------------------
+
+
+def write_line(text: str) -> None:
+    """Print a line and flush it, in case the output is a pipe."""
+    sys.stdout.write(f"{text}\n")
+    sys.stdout.flush()
+
+
+def write_notice(text: str) -> None:
+    """Print a line to standard error."""
+    click.echo(text, err=True)
+
+
+def write_json(value: Any, *, indent: int = 0) -> None:
+    """Print a value as JSON, on one line unless `indent` is set. Bytes must already be JSON."""
+    data = value if isinstance(value, bytes) else msgspec.json.encode(value)
+    if indent:
+        data = msgspec.json.format(data, indent=indent)
+    write_line(data.decode())
+
+
+def write_result(options: Options, text: str, **fields: object) -> None:
+    """Print the text, or with `--json` the fields."""
+    if options.json:
+        write_json(fields)
+    else:
+        write_line(text)
+
+
+def format_table(rows: Iterable[Sequence[str]]) -> list[str]:
+    """Return aligned lines. Control characters are escaped, so no cell can hide another."""
+    cells = [tuple(map(printable, row)) for row in rows]
+    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in cells]

@@ -1,0 +1,734 @@
+"""`Client` gives programs that are not members access to a coordination cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import socket
+import threading
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from concurrent.futures import Future
+from contextlib import AbstractAsyncContextManager, suppress
+from dataclasses import dataclass, field
+from functools import cache, partial
+from itertools import count
+from pathlib import Path
+from random import SystemRandom
+from types import TracebackType
+from typing import Any, Final, Protocol, Self, TypeVar, get_type_hints
+
+from msgspec import DecodeError
+from msgspec.structs import replace
+
+from wraft.coordination.unstable import Access, Command, GetRevision, Query, with_owner
+from wraft.core import MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
+from wraft.core.unstable import FAILED, NodeThread, Outcome
+from wraft.node._client.batches import Batches
+from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied
+from wraft.node._service.control_socket import LocalConnector, NotRunning
+from wraft.node._service.messages import (
+    PAGE_BYTES,
+    Answered,
+    Answers,
+    Applied,
+    Ask,
+    Connection,
+    ErrorResponse,
+    Forget,
+    Hello,
+    LeaderChanged,
+    NextPage,
+    Page,
+    Rejected,
+    SnapshotInstalled,
+    Welcome,
+    decode_from_member,
+    encode,
+)
+from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable.dialing import retry_delay
+
+T = TypeVar("T")
+
+_CLOSE_TIMEOUT: Final = 1.0
+_LEADER_TIMEOUT: Final = (0.5, 3.0)
+"""Seconds before the client leaves a member that has no leader and may be partitioned. The timeout
+doubles from the first value to the second for as long as no member has a leader."""
+_SILENCE_TIMEOUT: Final = 1.5
+"""Seconds without a frame before the client tries another member. Members answer pings even if
+their disk is slow, and every part of a large response counts as a frame."""
+_CHECK_INTERVAL: Final = 0.5
+"""Seconds without an answer to any call after which the client tests its member with a read."""
+_CHECK_TIMEOUT: Final = (1.5, 12.0)
+"""The minimum and maximum timeout of that read, in seconds. It grows in a slow cluster, where
+reconnecting would only add to the load."""
+
+_log = logging.getLogger("wraft.node")
+
+
+class Client:
+    """Connects a program that is not a member to a cluster running the `Coordination` State.
+
+        async with Client("db1.example:7400", token) as client:
+            await Cluster(client).put("colour", "red")
+
+    In synchronous code, use `BlockingCluster(client)`. The client then connects on the first call,
+    and reconnects in each forked process. Use `with client` to connect and disconnect explicitly.
+
+    The client talks to one member at a time and learns the addresses of the others. It fails over
+    if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
+    is lagging. Each command is still applied only once.
+
+    The client sticks to the first cluster that it reaches, and follows that cluster through a
+    forced recovery. If it reaches a member of any other cluster, it logs an error and disconnects.
+    If it finds no other member, calls raise `NoLeader` or `OutcomeUnknown` with that reason.
+
+    When the token is revoked or expires, the client stops, and pending and later calls raise
+    `Stopped` with the reason.
+
+    :param server: the address of a member, or several separated by commas
+    :param token: the token itself (not a file name), from `wraft token create` or `Member.tokens`
+    :param data_directory: connect to the local member in this directory instead of to `server`
+    :param certificates: as for `Member`, if the cluster uses your own certificates
+    :param owner: the name under which this program holds locks. Defaults to "host:process id"
+    :param timeout: the timeout of each call and of the first connection, in seconds. For a large
+        response, it applies to each page
+    :raises ValueError: the address or the token is malformed
+    :raises OSError: a certificate cannot be used
+    """
+
+    _own_thread: LoopThread | None = None
+    _thread: NodeThread
+    _running: asyncio.Task[None] | None = None
+    _leaving: asyncio.TimerHandle | asyncio.Task[None] | None = None
+    _process = 0
+    """The process in which this client has connected. A forked child does not inherit its
+    thread."""
+    _is_stopped = True
+    _why_stopped = "this client is not connected: use it in a `with` block"
+    _is_served = False
+    _caller = ""
+    _access: Access | None = None
+    """None if this client has all rights."""
+    _leader_timeout = _LEADER_TIMEOUT[0]
+    _check_timeout = _CHECK_TIMEOUT[0]
+    _cluster = ("", 0)
+    """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
+    _refusal = ""
+    """Why the client rejected a member of another cluster. Cleared when it reaches its own."""
+
+    def __init__(
+        self,
+        server: str | Sequence[str] | None = None,
+        token: str | None = None,
+        *,
+        data_directory: str | os.PathLike[str] | None = None,
+        certificates: Sequence[str | os.PathLike[str]] | None = None,
+        owner: str | None = None,
+        timeout: float = 10.0,
+    ) -> None:
+        self._connector: Connector
+        if data_directory is not None and server is None:
+            self._connector = LocalConnector(data_directory)
+        elif data_directory is None and server is not None and token is not None:
+            self._connector = connector(server, ClientToken(token), certificates, fail_fast=True)
+        else:
+            raise ValueError("give either server and token, or data_directory")
+        self._owner = owner
+        self._timeout = timeout
+        self._starting: dict[int, threading.Lock] = {}
+        """One per process, because a lock that is held during a fork stays locked in the child."""
+        self._inherited: set[asyncio.Task[Any]] = set()
+        """The tasks of the parent process. If Python collected them, their `finally` would run
+        here, and could write to the parent's connection."""
+
+    # --- start and end ----------------------------------------------------------------------------
+
+    async def __aenter__(self) -> Self:
+        """Connect.
+
+        :raises NotConnected: no member was reached in time
+        :raises ClientRejected: the members rejected the token, or run a different State
+        """
+        loop = asyncio.get_running_loop()
+        if self._process not in {0, os.getpid()}:
+            self._inherited |= asyncio.all_tasks(self._thread.loop)
+        self._thread = NodeThread()
+        self._process = os.getpid()
+        self._own_thread = self._leaving = None
+        self._is_served = False
+        self._welcomed: asyncio.Future[None] = loop.create_future()
+        self._batches = Batches(self._send)
+        self._queries = PendingQueries(self._send)
+        self._reconnection = Reconnection(
+            self._connector,
+            encode(Hello(self._batches.client)),
+            on_message=self._on_message,
+            on_lost=self._on_lost,
+            on_failed=self._on_failed,
+        )
+        self._is_stopped = False
+        self._running = loop.create_task(self._reconnection.run())
+        try:
+            async with asyncio.timeout(self._timeout):
+                await self._welcomed
+        except BaseException as error:
+            await self._stop()
+            self._process = 0
+            if isinstance(error, TimeoutError):
+                raise NotConnected(f"no member was reached: {self._error}") from None
+            raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        """Disconnect, giving commands in flight (such as a lock release) a second to finish."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_CLOSE_TIMEOUT):
+                await self._batches.wait_until_idle()
+        await self._stop()
+
+    async def _stop(self) -> None:
+        self._halt("this client is closed")
+        self._why_stopped = Client._why_stopped
+        if self._running is not None:
+            await asyncio.wait([self._running])
+
+    def _halt(self, reason: str) -> None:
+        self._is_stopped, self._why_stopped = True, reason
+        self._batches.fail_all(lambda: OutcomeUnknown(reason))
+        self._queries.fail_all(lambda: Stopped(reason))
+        self._cancel_leaving()
+        if self._running is not None:
+            self._running.cancel()
+
+    def __enter__(self) -> Self:
+        """Connect in a background thread. Raises the same errors as `__aenter__`."""
+        self._own_thread = LoopThread(self)
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        """Disconnect and stop the background thread."""
+        if self._own_thread is not None and self._process == os.getpid():
+            self._own_thread.stop()
+
+    # --- the calls of a `MemberConnection` --------------------------------------------------------
+
+    @property
+    def owner(self) -> str:
+        """See `MemberConnection`. By default, a forked process gets a different name."""
+        return self._owner or f"{socket.gethostname()}:{os.getpid()}"
+
+    async def propose(self, command: Command, /) -> int:
+        """See `MemberConnection`."""
+        self._require_running()
+        data, version = self._encode(command), getattr(command, "state_version", 0)
+        outcome = await self._explained(self._batches.propose(data, version, self._timeout))
+        if outcome.status == FAILED:
+            raise _failure(outcome)
+        return _decode_number(outcome.data)
+
+    async def propose_many(self, commands: Sequence[Command], /) -> list[int | errors.RaftError]:
+        """See `MemberConnection`."""
+        self._require_running()
+        data: list[bytes] = []
+        denied: dict[int, PermissionDenied] = {}
+        for place, command in enumerate(commands):
+            try:
+                data.append(self._encode(command))
+            except PermissionDenied as error:
+                denied[place] = error
+        version = max((getattr(command, "state_version", 0) for command in commands), default=0)
+        outcomes = await self._explained(self._batches.propose_many(data, version, self._timeout))
+        results: list[int | errors.RaftError] = [
+            _failure(each) if each.status == FAILED else _decode_number(each.data)
+            for each in outcomes
+        ]
+        for place, refusal in denied.items():
+            results.insert(place, refusal)
+        return results
+
+    def _encode(self, command: Command) -> bytes:
+        """Validate and encode a command, so that a bad one cannot fail its whole batch."""
+        try:
+            data = encode(command)
+            decoded = _decode_command(data)
+        except (OverflowError, DecodeError) as error:
+            raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
+        access = self._access
+        prepared = with_owner(self._caller, decoded) if access is None else access.prepare(decoded)
+        return data if prepared is decoded else encode(prepared)
+
+    async def _explained(self, proposing: Awaitable[T]) -> T:
+        try:
+            return await proposing
+        except (NoLeader, OutcomeUnknown) as error:
+            if self._is_served:
+                raise
+            raise type(error)(f"{error}; no member is connected: {self._error}") from None
+
+    async def query(self, query: Query[T], /) -> T:
+        """See `MemberConnection`."""
+        self._require_running()
+        reason = "no answer in time"
+        try:
+            async with asyncio.timeout(self._timeout) as limit:
+
+                def on_page() -> None:
+                    if not limit.expired():
+                        limit.reschedule(asyncio.get_running_loop().time() + self._timeout)
+
+                while True:
+                    try:
+                        answer: T = await self._queries.ask(query, wait=False, on_page=on_page)
+                    except NoLeader as error:
+                        reason = str(error)
+                    else:
+                        return answer
+        except TimeoutError:
+            if not self._is_served:
+                reason = f"no member is connected: {self._error}"
+            raise NoLeader(f"{reason}: nothing was read") from None
+
+    async def wait(self, query: Query[T | None], /) -> T:
+        """See `MemberConnection`. The wait continues on another member if this one stops."""
+        self._require_running()
+        answer: T = await self._queries.ask(query, wait=True)
+        return answer
+
+    def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
+        """See `MemberConnection`."""
+        process = os.getpid()
+        with self._starting.setdefault(process, threading.Lock()):
+            if self._process != process:
+                self.__enter__()
+        return self._thread.run(start)
+
+    def _require_running(self) -> None:
+        if self._is_stopped or self._process != os.getpid():
+            raise Stopped(self._why_stopped)
+        if asyncio.get_running_loop() is not self._thread.loop:
+            raise RuntimeError(
+                "this client runs in another event loop: use `async with` here, or BlockingCluster"
+            )
+
+    # --- messages from the member -----------------------------------------------------------------
+
+    @property
+    def _error(self) -> str:
+        return self._refusal or self._reconnection.error or "no answer"
+
+    def _send(self, message: bytes) -> None:
+        self._reconnection.send(message)
+
+    def _on_lost(self) -> None:
+        self._is_served = False
+        self._cancel_leaving()
+        self._batches.on_lost()
+        self._queries.on_lost()
+
+    def _on_failed(self, error: OSError) -> None:
+        if getattr(error, "is_final", False):
+            kind = NotConnected if isinstance(error, NotRunning) else ClientRejected
+            self._fail_connect(kind(str(error)))
+        if getattr(error, "has_token_ended", False):  # Only this rejection is authenticated.
+            self._halt(str(error))
+
+    def _fail_connect(self, error: NotConnected) -> None:
+        """Fail the initial connection attempt."""
+        if not self._welcomed.done():
+            self._welcomed.set_exception(error)
+
+    def _on_message(self, data: bytes) -> None:
+        match decode_from_member(data):
+            case Applied() as applied:
+                self._batches.on_applied(applied)
+            case Answered() | ErrorResponse() as answer:
+                self._queries.on_answer(answer)
+            case Page() as page:
+                self._queries.on_page(page)
+            case Answers() as message:
+                self._batches.on_answers(message)
+            case LeaderChanged() as change:
+                self._batches.on_leader(change)
+                self._leave_without_leader(change)
+            case Rejected(reason):
+                self._fail_connect(ClientRejected(reason))
+                self._reconnection.leave(reason)  # Other members have served this client before.
+            case SnapshotInstalled():
+                self._batches.on_snapshot_installed()
+            case Welcome() as welcome:
+                self._on_welcome(welcome)
+
+    def _on_welcome(self, welcome: Welcome) -> None:
+        self._caller, rights = welcome.caller, welcome.rights
+        self._access = None if rights.is_all else Access(welcome.caller, rights.read, rights.write)
+        if not self._welcomed.done():
+            self._welcomed.set_result(None)
+        if not welcome.cluster:
+            self._reconnection.leave("it is not in a cluster yet (`wraft init` creates one)")
+        elif refusal := _why_refused(welcome, *self._cluster):
+            if refusal != self._refusal:
+                _log.error("%s", refusal)
+            self._refusal = refusal
+            self._reconnection.leave(refusal)
+        else:
+            self._cluster, self._refusal = (welcome.cluster, welcome.forced_at), ""
+            self._is_served = True
+            self._batches.on_welcome(welcome)
+            self._queries.on_welcome()
+
+    def _leave_without_leader(self, change: LeaderChanged) -> None:
+        self._cancel_leaving()
+        shortest, longest = _LEADER_TIMEOUT
+
+        def leave() -> None:
+            self._leader_timeout = min(2 * self._leader_timeout, longest)
+            self._reconnection.leave("it has found no leader")
+
+        if change.leader is None:
+            self._leaving = asyncio.get_running_loop().call_later(self._leader_timeout, leave)
+        else:
+            self._leader_timeout = shortest
+            self._leaving = asyncio.create_task(self._leave_without_answers())
+
+    async def _leave_without_answers(self) -> None:
+        """Leave a member that hears the leader but cannot reach it.
+
+        A read distinguishes this case from slow disks, which delay writes at every member.
+        """
+        shortest, longest = _CHECK_TIMEOUT
+        clock = asyncio.get_running_loop().time
+        while True:
+            answers = self._answers
+            await asyncio.sleep(_CHECK_INTERVAL)
+            is_waiting = self._batches.is_waiting or self._queries.is_reading
+            # Keep measuring while the timeout is raised, so that it drops when the cluster
+            # recovers.
+            if (is_waiting and self._answers == answers) or self._check_timeout > shortest:
+                answers, started = self._answers, clock()
+                try:
+                    async with asyncio.timeout(self._check_timeout):
+                        await self._queries.ask(GetRevision(), wait=False)
+                except (TimeoutError, NoLeader):
+                    if self._answers == answers:
+                        self._reconnection.leave("it gets no answers from its leader")
+                except errors.RaftError:
+                    pass  # A rejection says nothing about the leader.
+                self._check_timeout = min(max(shortest, 2 * (clock() - started)), longest)
+
+    @property
+    def _answers(self) -> int:
+        return self._batches.answers + self._queries.answers
+
+    def _cancel_leaving(self) -> None:
+        if self._leaving is not None:
+            self._leaving.cancel()
+            self._leaving = None
+
+
+def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
+    """Return why a client of `cluster` must not use this member's cluster, or None if it may."""
+    # A recovered cluster keeps the first part of its id, and its clients.
+    if cluster and welcome.cluster.partition("/")[0] != cluster.partition("/")[0]:
+        return (
+            f"a member is in the cluster {welcome.cluster}, but this client uses {cluster}, which "
+            "has different data. If the new cluster is intended, restart this program"
+        )
+    if welcome.forced_at < forced_at:
+        return (
+            f"a member is in the cluster {welcome.cluster}, which {cluster} has replaced: "
+            "stop that member, and delete its data"
+        )
+    return None
+
+
+def connector(
+    server: str | Sequence[str],
+    credential: ClientToken | Sequence[str],
+    certificates: Sequence[str | os.PathLike[str]] | None,
+    *,
+    fail_fast: bool = False,
+) -> Connector:
+    """Return a connector that reaches members over TCP.
+
+    :param credential: a token, or the cluster keys
+    :param fail_fast: give up on a silent member sooner. Only for callers that can retry safely
+    :raises ValueError: an address is malformed
+    :raises OSError: a certificate cannot be used
+    """
+    # The transport is slow to import, and is not needed to reach a local member.
+    from wraft.transport.common import ConnectionSettings  # noqa: PLC0415  see above
+    from wraft.transport.tcp import CertificateFiles, TcpClient  # noqa: PLC0415
+
+    # After a failover, all pending commands are resent in one burst.
+    settings = ConnectionSettings(send_limit=16 * 2**20)
+    if fail_fast:
+        settings = replace(
+            settings, ping_interval=_SILENCE_TIMEOUT / 6, dead_after=_SILENCE_TIMEOUT
+        )
+    return TcpClient(
+        credential,
+        server,
+        certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
+        settings=settings,
+    )
+
+
+_ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
+    "NoLeader": errors.NoLeader,
+    "Overloaded": errors.Overloaded,
+    "PermissionDenied": PermissionDenied,
+    "TooLarge": errors.TooLarge,
+    "ValueError": ValueError,
+}
+
+
+@dataclass
+class _PendingQuery:
+    message: bytes
+    answered: asyncio.Future[bytes]
+    on_page: Callable[[], None]
+    needs_leader: bool
+    pages: bytearray = field(default_factory=bytearray)
+
+
+class PendingQueries:
+    """Tracks unanswered queries, and resends them whenever the client connects to a member.
+
+    :param send: sends a message to the member, if one is connected
+    """
+
+    def __init__(self, send: Callable[[bytes], None]) -> None:
+        self._send = send
+        self._is_connected = False
+        self._numbers = count()
+        self._pending: dict[int, _PendingQuery] = {}
+        self.answers = 0
+        """Counts the answers and pages of reads. Watches do not count: they need no leader."""
+
+    @property
+    def is_reading(self) -> bool:
+        """Whether a read is pending."""
+        return any(pending.needs_leader for pending in self._pending.values())
+
+    async def ask(
+        self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None
+    ) -> Any:
+        """Return the answer. See `Ask`.
+
+        :param on_page: called for each page of a large answer
+        :raises NoLeader: the member has found no leader for a while
+        :raises Overloaded: too many queries are pending
+        :raises TooLarge: the key is longer than any command could contain
+        """
+        number = next(self._numbers)
+        message = encode(Ask(number, encode(query), wait))
+        if len(message) > PAGE_BYTES:  # It would break every connection that it is resent on.
+            raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
+        answered = asyncio.get_running_loop().create_future()
+        self._pending[number] = _PendingQuery(message, answered, on_page, needs_leader=not wait)
+        if self._is_connected:
+            self._send(message)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            self._send(encode(Forget(number)))
+            raise
+        finally:
+            del self._pending[number]
+        kind: Any = type(query)
+        return _decoder_for(kind).decode(answer)
+
+    def on_lost(self) -> None:
+        """No member is connected."""
+        self._is_connected = False
+
+    def fail_all(self, error: Callable[[], errors.RaftError]) -> None:
+        """Fail all pending queries."""
+        for pending in self._pending.values():
+            if not pending.answered.done():
+                pending.answered.set_exception(error())
+
+    def on_welcome(self) -> None:
+        """Resend all pending queries to the newly connected member."""
+        self._is_connected = True
+        for pending in self._pending.values():
+            pending.pages = bytearray()  # This member answers at another revision.
+            self._send(pending.message)
+
+    def on_answer(self, answer: Answered | ErrorResponse) -> None:
+        """Complete a query with its answer or error."""
+        pending = self._pending.get(answer.number)
+        if pending is None or pending.answered.done():
+            return
+        if isinstance(answer, Answered):
+            self.answers += pending.needs_leader
+            pending.answered.set_result(answer.answer)
+        else:
+            error = _ERRORS.get(answer.error, errors.RaftError)
+            pending.answered.set_exception(error(answer.message))
+
+    def on_page(self, page: Page) -> None:
+        """Collect one page of an answer."""
+        self._send(encode(NextPage()))
+        pending = self._pending.get(page.number)
+        if pending is not None and not pending.answered.done():
+            self.answers += pending.needs_leader
+            pending.pages += page.data
+            pending.on_page()
+            if page.is_last:
+                pending.answered.set_result(bytes(pending.pages))
+
+
+_decode_number: Final = MsgpackDecoder(int).decode
+_decode_command: Final = MsgpackDecoder(Command).decode
+
+
+def _failure(outcome: Outcome) -> errors.RaftError:
+    name, _, text = outcome.data.decode(errors="backslashreplace").partition(": ")
+    if name == PermissionDenied.__name__:
+        return PermissionDenied(text)
+    return errors.command_failure(outcome.data)
+
+
+@cache
+def _decoder_for(query: Any) -> MsgpackDecoder[Any]:
+    return MsgpackDecoder(get_type_hints(query.answer)["return"])
+
+
+# --- staying connected ----------------------------------------------------------------------------
+
+_FIRST_DELAY: Final = 0.05
+_MAX_DELAY: Final = 2.0
+_STABLE_AFTER: Final = 1.0
+"""Seconds after which a connection counts as stable."""
+
+
+class Connector(Protocol):
+    """Opens connections to members."""
+
+    async def connect(
+        self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None], /
+    ) -> Connection:
+        """Connect to a member. If there are several, successive calls rotate through them.
+
+        :raises OSError: no member was reached; the message says why. If the error has `is_final`
+            set, a client that has never been connected gives up
+        """
+        ...
+
+
+class Reconnection:
+    """Keeps a client connected, switching members when a connection is lost. Runs until cancelled.
+
+    :param hello: the first message to each member
+    :param on_message: called with each message from the member
+    :param on_lost: called when the connection has ended
+    :param on_failed: called with the error after each attempt that failed
+    """
+
+    def __init__(
+        self,
+        connector: Connector,
+        hello: bytes,
+        *,
+        on_message: Callable[[bytes], None],
+        on_lost: Callable[[], None],
+        on_failed: Callable[[OSError], None],
+    ) -> None:
+        self.error = ""
+        """Why the latest connection has ended, or could not be made."""
+        self._connector = connector
+        self._hello = hello
+        self._on_message = on_message
+        self._on_lost = on_lost
+        self._on_failed = on_failed
+        self._connection: Connection | None = None
+        self._ended: asyncio.Future[str] | None = None
+
+    def send(self, message: bytes) -> None:
+        """Send a message, if a member is connected. Disconnect if the send buffer is full."""
+        if self._connection is not None and not self._connection.send(message):
+            self.leave("it reads too slowly")
+
+    def leave(self, reason: str) -> None:
+        """Switch to another member, ignoring any further messages from this one."""
+        if self._ended is not None:
+            _end(self._ended, reason)
+
+    async def run(self) -> None:
+        """Reconnect forever, with backoff."""
+        loop = asyncio.get_running_loop()
+        rng = SystemRandom()
+        failures = 0
+        while True:
+            started = loop.time()
+            await self._connect_once(loop.create_future())
+            failures = 0 if loop.time() - started > _STABLE_AFTER else failures + 1
+            if failures:
+                await asyncio.sleep(retry_delay(rng, failures, _FIRST_DELAY, _MAX_DELAY))
+
+    async def _connect_once(self, ended: asyncio.Future[str]) -> None:
+        """Connect to a member, and return when the connection has ended."""
+
+        def on_message(message: bytes) -> None:
+            if not ended.done():
+                self._on_message(message)
+
+        try:
+            connection = await self._connector.connect(on_message, partial(_end, ended))
+        except OSError as error:
+            self.error = str(error)
+            self._on_failed(error)
+            return
+        self._connection, self._ended = connection, ended
+        try:
+            self.send(self._hello)
+            self.error = await ended
+            _log.info("the client is disconnecting from its member: %s", self.error)
+        finally:
+            self._connection = self._ended = None
+            connection.close("the client has left")
+            self._on_lost()
+
+
+def _end(ended: asyncio.Future[str], reason: str) -> None:
+    if not ended.done():
+        ended.set_result(reason)
+
+
+class LoopThread:
+    """Enters `context` in a new thread, for programs without an event loop. Errors propagate."""
+
+    def __init__(self, context: AbstractAsyncContextManager[object]) -> None:
+        self._context = context
+        self._entered: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
+        # A daemon thread, so that a program can exit even if it forgets `stop`.
+        self._thread = threading.Thread(target=self._run, name="wraft client", daemon=True)
+        self._thread.start()
+        self._loop, self._end = self._entered.result()
+
+    def stop(self) -> None:
+        """Leave the context, and end the thread."""
+        self._loop.call_soon_threadsafe(self._end.set)
+        self._thread.join()
+
+    def _run(self) -> None:
+        try:
+            asyncio.run(self._main())
+        except BaseException as error:
+            if self._entered.done():
+                raise
+            self._entered.set_exception(error)
+
+    async def _main(self) -> None:
+        end = asyncio.Event()
+        async with self._context:
+            self._entered.set_result((asyncio.get_running_loop(), end))
+            await end.wait()

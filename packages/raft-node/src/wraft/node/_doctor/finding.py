@@ -1,0 +1,227 @@
+"""Findings, and the advice about a running member that `wraft doctor` and `wraft status` give."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+import msgspec
+
+from wraft.core import NodeId, Status, is_keeper
+from wraft.core.unstable import Level, describe_fault_tolerance
+from wraft.node._data_directory import FIRST_CORRUPT
+from wraft.node._member.network import describe_keeper
+from wraft.node._member.requests import Report
+from wraft.node._stuck_entry import skip_advice
+from wraft.transport.keeper import KeeperInfo
+from wraft.transport.webrtc import IntroducerStatus
+
+MAX_CLOCK_DIFFERENCE: Final = 5.0
+"""In seconds."""
+
+
+class Finding(msgspec.Struct, frozen=True):
+    """The result of one check. If something is wrong, `advice` says what to do."""
+
+    subject: str
+    """What was checked, in a word."""
+    text: str
+    advice: str = ""
+    introducer: str = ""
+    """The introducer that this is about, if the member uses several."""
+
+    @property
+    def is_problem(self) -> bool:
+        """Whether it needs an operator's attention."""
+        return bool(self.advice)
+
+
+def examine_report(report: Report) -> Iterator[Finding]:
+    """Check everything that a running member knows about its cluster."""
+    yield check_cluster(report)
+    yield Finding("cluster id", report.status.cluster or "none")
+    yield check_versions(report)
+    yield check_states(report.status)
+    yield from check_size(report.status)
+    yield from check_log_time(report.log_time_ahead)
+    yield from check_keepers(report.keepers, report.status)
+    yield from check_introducers(report.introducers)
+
+
+def _advice_without_majority(status: Status) -> str:
+    """Return advice if a majority of the voters is gone and they are not keepers, or else ""."""
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if status.keepers or status.leader is not None or 2 * len(lost) <= len(status.voters):
+        return ""
+    return (
+        f"Start {', '.join(lost)} again. If their disks are permanently lost (and only then), stop "
+        "this member and run `wraft force-new-cluster`. If they run with a new cluster key, add it "
+        "to this member's key file."
+    )
+
+
+def check_cluster(report: Report) -> Finding:
+    """Check whether the cluster is complete and can tolerate a failure."""
+    status = report.status
+    level, summary = describe_fault_tolerance(status)
+    if status.peers.other_clusters:
+        return _describe_other_clusters(status)
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if advice := _advice_without_majority(status) or _advice_for_missing(status, report.keepers):
+        pass
+    elif status.configuration.awaits_voters:
+        advice = (
+            "Start the other members. To continue with one voter, run `wraft members target 1`."
+        )
+    elif status.peers.lagging_members:
+        advice = f"Check the disk and the load of {', '.join(status.peers.lagging_members)}."
+    elif lost:
+        advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
+    elif level is Level.SAFE or (
+        status.leader and (status.keepers or status.configuration.target_size == 1)
+    ):
+        advice = ""
+    elif status.leader is None and status.state.error is not None:
+        advice = "Start a voter with a program that can apply the log, or see below."
+    elif status.leader is None and status.voters:
+        advice = "Wait a few seconds for an election, and check again."
+    elif status.peers.in_cluster:
+        advice = f"Run `wraft doctor` on {status.peers.in_cluster[0]}: it is in the cluster."
+    elif not status.term:
+        advice = "Start the other members. If there has never been a cluster, run `wraft init`."
+    else:
+        advice = "Start the other members."
+    return Finding("cluster", summary, advice)
+
+
+def _describe_other_clusters(status: Status) -> Finding:
+    seen: dict[str, list[NodeId]] = {}
+    for peer, other in status.peers.other_clusters.items():
+        seen.setdefault(other.cluster, []).append(peer)
+    text = (
+        f"{len(seen) + 1} clusters have this key, and ignore each other. This one, "
+        f"{status.cluster}, has {len(status.voters)} voters and {status.commit_index} entries."
+    )
+    for cluster, peers in seen.items():
+        newest = max(
+            (status.peers.other_clusters[peer] for peer in peers), key=lambda o: o.commit_index
+        )
+        text += (
+            f" Cluster {cluster}, with {', '.join(peers)}, has {newest.voters} voters and "
+            f"{newest.commit_index} entries."
+        )
+    return Finding(
+        "cluster",
+        text,
+        "Decide which cluster to keep. On a member of the other one, save its data with `wraft "
+        "state --local > saved.json`. Then stop all of its members, move their data directories "
+        "away, and start them again: they join as new members. The data is not merged.",
+    )
+
+
+def check_states(status: Status) -> Finding:
+    """Check whether the members have the same state."""
+    comparison = status.comparison
+    error = f"Here, {comparison.error}." if comparison.error else ""
+    if comparison.mismatch is None:
+        if error:
+            return Finding("states", f"They are not compared. {error}", "Fix the State.")
+        if not comparison.agreed_index:
+            return Finding("states", "This member has not yet compared its state with another.")
+        return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
+    corrupt = ", ".join(comparison.corrupt_members)
+    now = f"{corrupt} will not serve reads until repaired." if corrupt else ""
+    return Finding(
+        "states",
+        " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),
+        "Make `apply` deterministic, do not modify the State anywhere else, and restart each "
+        f"member. A repaired process saves its old state to {FIRST_CORRUPT}, in its data "
+        "directory.",
+    )
+
+
+def check_size(status: Status) -> Iterator[Finding]:
+    """Check the quota, and whether log compaction is working."""
+    advice = "Delete data, or restart each member with a larger --quota."
+    yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
+    if status.log.compaction_error is not None:
+        yield Finding(
+            "snapshot",
+            f"The log grows with each write, because {status.log.compaction_error}.",
+            "Free some disk space, or fix the State. The member retries automatically.",
+        )
+
+
+def check_log_time(ahead: float) -> Iterator[Finding]:
+    """Report if the time of the log is ahead of the member's clock by `ahead` seconds."""
+    if ahead > MAX_CLOCK_DIFFERENCE:
+        amount = f"{ahead / 86_400:.0f} days" if ahead > 2 * 86_400 else f"{ahead:.0f} seconds"
+        yield Finding(
+            "time",
+            f"`Context.now` is {amount} ahead of this member's clock.",
+            "Correct the clocks of all members. If they are right, an earlier leader's was ahead. "
+            "`Context.now` never goes back, so it stays ahead, and timers for a date run early. "
+            "If the State needs the true date, restore a backup from before that.",
+        )
+
+
+def check_versions(report: Report) -> Finding:
+    """Check whether any member needs an update."""
+    status = report.status
+    if status.state.stuck_entry:
+        return Finding("entry", str(status.state.error), skip_advice(status.state.stuck_entry))
+    if status.state.error is not None:
+        advice = "Update the program of this member."
+        if status.comparison.replay_differs:
+            advice = "If another member is healthy, wait for it to repair this one."
+        return Finding("versions", status.state.error, advice)
+    errors = status.peers.incompatible.items()
+    if text := " ".join(f"{peer}: {error}" for peer, error in errors if not is_keeper(peer)):
+        return Finding("versions", text, "Update the older program.")
+    if status.state.outdated_members:
+        members = ", ".join(status.state.outdated_members)
+        return Finding("versions", f"{members} cannot apply all commands.", "Update the program.")
+    return Finding("versions", "All connected members are compatible.")
+
+
+def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:
+    """Report the status of each introducer."""
+    for one in introducers:
+        if one.error is None:
+            yield Finding("introducer", f"{one.address} answers.")
+        else:
+            advice = "Members that are already connected are not affected."
+            yield Finding("introducer", f"{one.address}: {one.error}", advice)
+
+
+def check_keepers(keepers: Sequence[KeeperInfo], status: Status | None) -> Iterator[Finding]:
+    """Check each keeper. `status` is None if the member is not running."""
+    voters = status.voters if status else ()
+    for keeper in keepers:
+        advice = ""
+        if not keeper.connected:
+            advice = "Check its address, and that `wraft introducer --keep DIR` runs there."
+        elif keeper.error:
+            advice = "Check that keeper's log and limits."
+        elif voters and not keeper.only_relays and keeper.keeper_id not in voters:
+            advice = "It has no vote. `wraft members keep` gives it one, if there is a leader."
+        yield Finding("keeper", f"{describe_keeper(keeper)} {keeper.error or ''}".strip(), advice)
+    for peer, error in status.peers.incompatible.items() if status else ():
+        if is_keeper(peer):
+            yield Finding("keeper", f"{peer}: {error}.", "Ask its operator what has happened.")
+
+
+def _advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
+    """Return advice about voting keepers that are not connected, or "" if there are none."""
+    lost = {*status.keepers} - {*status.connected}
+    if not lost:
+        return ""
+    if len(keepers) < len(status.keepers):
+        return "Give this member the address of each keeper, with --keeper."
+    if status.leader is not None or 2 * len(lost) < len(status.keepers):
+        return "Start the missing keeper. If it has lost its copy, run `wraft members keep`."
+    return (
+        "Start the missing keepers. If the copies are permanently lost and no other member has "
+        "continued (and only then), stop this member and run `wraft force-new-cluster`. Then start "
+        "it, and run `wraft members keep`."
+    )

@@ -1,0 +1,455 @@
+"""The requests that `wraft` subcommands send to a running member.
+
+Each request is a class that defines its fields, authorization, handler and result type.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import time
+from collections.abc import Awaitable
+from functools import reduce
+from operator import or_
+from pathlib import Path
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    ClassVar,
+    Final,
+    Generic,
+    Protocol,
+    TypeVar,
+    get_args,
+)
+
+import msgspec
+
+from wraft.core import (
+    MsgpackDecoder,
+    NodeId,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+    Status,
+    Stopped,
+    Transport,
+)
+from wraft.core.unstable import Count, describe_fault_tolerance, printable
+from wraft.node._data_directory import journal_bytes
+from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
+from wraft.node._member.network import IntroducerTransport, for_operator, probe_addresses
+from wraft.node._service.rights import Caller, Guard, Rights, session_name
+from wraft.node._service.tokens import TokenInfo, Tokens
+from wraft.transport.common import AddressReport, JsonDecoder, PeerStats
+from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
+from wraft.transport.webrtc import IntroducerStatus
+
+if TYPE_CHECKING:
+    from wraft.core import Node
+
+Result = TypeVar("Result")
+Seconds = Annotated[float, msgspec.Meta(ge=0)]
+"""Infinity is allowed, NaN is not."""
+
+_POLL_INTERVAL: Final = 0.01
+
+_log = logging.getLogger("wraft.node")
+
+
+class AnyMember(Protocol):
+    """What requests use of a `Member`. A client imports this module, but not the member's code."""
+
+    node: Node[Any]
+    tokens: Tokens
+    transport: Transport
+    command_type: Any
+    state_reference: str
+    data_directory: Path | None
+    started: float
+
+    @property
+    def introducer_transport(self) -> IntroducerTransport | None: ...
+    @property
+    def keeper_transport(self) -> KeeperTransport | None: ...
+    def peer_stats(self) -> dict[NodeId, PeerStats]: ...
+    def init(self, *, alone: bool, by: str, timeout: float) -> Awaitable[str]: ...
+
+
+class Request(msgspec.Struct, Generic[Result], frozen=True, tag=True):
+    """The base of all requests. Unless a subclass says otherwise, tokens may not send it."""
+
+    for_admins: ClassVar[bool] = False
+    """Whether a token with `Rights.admin` may send it."""
+    for_programs: ClassVar[bool] = False
+    """Whether a `Member` embedded in a program accepts it. `wraft run` accepts all requests."""
+    is_read_only: ClassVar[bool] = False
+    """It changes nothing, so its outcome is never unknown."""
+
+    @classmethod
+    def result_type(cls) -> Any:
+        """Return the `Result` of this subclass."""
+        (base,) = vars(cls)["__orig_bases__"]
+        return get_args(base)[0]
+
+    def authorize(self, _member: AnyMember, guard: Guard, /) -> None:
+        """:raises PermissionDenied: the caller's token does not allow this request"""
+        name = type(self).__name__
+        if not self.for_admins:
+            raise PermissionDenied(
+                f"{name} cannot be requested with a token: pass --key-file or --data"
+            )
+        if not guard.caller.rights.admin:
+            raise PermissionDenied(f"this token may not request {name}: it needs --admin")
+
+    async def run(self, member: AnyMember, caller: Caller, /) -> Result:
+        """Execute the request and return its result."""
+        raise NotImplementedError
+
+
+# --- the state ------------------------------------------------------------------------------------
+
+
+class Propose(Request[bytes], frozen=True):
+    """Replicates a command. Returns what the state's `apply` returned, as JSON."""
+
+    command: bytes
+    """JSON that msgspec can convert to the command type of the state."""
+    timeout: Seconds
+
+    def authorize(self, member: AnyMember, guard: Guard) -> None:
+        if not guard.caller.rights.is_all:
+            guard.check_command(self._decode(member))
+
+    async def run(self, member: AnyMember, caller: Caller) -> bytes:
+        node, command = member.node, self._decode(member)
+        # The State must not mistake a token's command for one of this member's own.
+        client = session_name(caller.id, "") if caller.id else None
+        (result,) = await node.propose_many([command], timeout=self.timeout, client=client)
+        if isinstance(result, RaftError):
+            raise result
+        try:
+            return msgspec.json.encode(result)
+        except (TypeError, ValueError) as error:
+            raise OutcomeUnknown(
+                f"the command was applied, but its result cannot be converted to JSON: {error}"
+            ) from error
+
+    def _decode(self, member: AnyMember) -> Any:
+        try:
+            return JsonDecoder(member.command_type).decode(self.command)
+        except msgspec.MsgspecError as error:
+            raise NodeError(f"not a command of {member.state_reference}: {error}") from error
+
+
+class GetState(Request[bytes], frozen=True):
+    """Returns the replicated state as JSON."""
+
+    is_read_only = True
+
+    timeout: Seconds
+    local: bool = False
+    """Read this member's replica, which may be stale. Otherwise the read is linearizable."""
+
+    def authorize(self, _member: AnyMember, guard: Guard) -> None:
+        guard.check_whole_state()
+
+    async def run(self, member: AnyMember, _caller: Caller) -> bytes:
+        if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
+            await member.node.read(lambda _: None, timeout=self.timeout)
+        return _state_json(member.node.state)
+
+
+def _state_json(state: Any) -> bytes:
+    try:
+        return msgspec.json.encode(state)
+    except (TypeError, ValueError) as error:
+        raise NodeError(
+            f"a state of {type(state).__name__} cannot be converted to JSON: {error}"
+        ) from error
+
+
+# --- diagnosis ------------------------------------------------------------------------------------
+
+
+class Report(msgspec.Struct, frozen=True, kw_only=True):
+    """The status of a member and its process, for `wraft status`."""
+
+    status: Status
+    safety: str
+    """The fault tolerance of the cluster, as a message for operators."""
+    state: str
+    """The class of the state, "module:Class"."""
+    pid: Count
+    uptime: float
+    """Seconds since the process started the member."""
+    connections: dict[NodeId, PeerStats]
+    storage_bytes: Count
+    introducers: tuple[IntroducerStatus, ...] = ()
+    keepers: tuple[KeeperInfo, ...] = ()
+    log_time_ahead: float = 0.0
+    """Seconds by which `Context.now` is ahead of the member's wall clock."""
+
+
+class GetStatus(Request[Report], frozen=True):
+    """Returns the member's status."""
+
+    for_admins = is_read_only = True
+
+    async def run(self, member: AnyMember, _caller: Caller) -> Report:
+        status = member.node.status()
+        webrtc, keeper = member.introducer_transport, member.keeper_transport
+        return Report(
+            status=status,
+            safety=describe_fault_tolerance(status).message,
+            state=member.state_reference,
+            pid=os.getpid(),
+            uptime=time.monotonic() - member.started,
+            introducers=tuple(map(for_operator, webrtc.introducers)) if webrtc else (),
+            keepers=keeper.keepers if keeper else (),
+            log_time_ahead=max(member.node.now() - member.node.wall_clock(), 0.0),
+            connections=member.peer_stats(),
+            storage_bytes=journal_bytes(member.data_directory) if member.data_directory else 0,
+        )
+
+
+class ProbeAddresses(Request[list[AddressReport]], frozen=True):
+    """Connects to all known addresses, and reports who answers at each."""
+
+    for_admins = is_read_only = True
+
+    timeout: Seconds = 10.0
+
+    async def run(self, member: AnyMember, _caller: Caller) -> list[AddressReport]:
+        status = member.node.status()
+        members = {*status.voters, *status.learners}
+        if members:
+            members |= {status.node_id, *status.connected}
+        return await probe_addresses(member.transport, members)
+
+
+# --- the cluster ----------------------------------------------------------------------------------
+
+
+class Init(Request[str], frozen=True):
+    """Calls `Member.init`. Returns the id of the new cluster."""
+
+    for_programs = True
+
+    timeout: Seconds
+    alone: bool = False
+
+    async def run(self, member: AnyMember, caller: Caller) -> str:
+        return await member.init(alone=self.alone, by=caller.by, timeout=self.timeout)
+
+
+class ChangeMembers(Request[int], frozen=True):
+    """Calls `Admin.change_members`. Returns the log index of the new configuration."""
+
+    for_admins = True
+
+    timeout: Seconds
+    add: tuple[NodeId, ...] = ()
+    remove: tuple[NodeId, ...] = ()
+    replace: dict[NodeId, NodeId] = {}
+    promote: tuple[NodeId, ...] = ()
+    demote: tuple[NodeId, ...] = ()
+    learn: tuple[NodeId, ...] = ()
+    target_size: Count | None = None
+
+    async def run(self, member: AnyMember, caller: Caller) -> int:
+        status = member.node.status()
+        if unknown := set(self.remove) - {
+            *status.voters,
+            *status.learners,
+            *status.configuration.tombstones,
+        }:
+            raise OperationRefused(
+                f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
+            )
+        return await member.node.admin.change_members(**msgspec.structs.asdict(self), by=caller.by)
+
+
+class Keep(Request[tuple[NodeId, ...]], frozen=True):
+    """Calls `KeeperTransport.keep`. Returns the ids of the voters."""
+
+    for_admins = True
+
+    timeout: Seconds
+    replace: bool = False
+
+    async def run(self, member: AnyMember, caller: Caller) -> tuple[NodeId, ...]:
+        node, transport = member.node, member.keeper_transport
+        if transport is None:
+            raise NodeError("this member has no keeper configured: run it with --keeper URL")
+        voting, known = len(node.status().keepers), len(transport.keepers)
+        if known < voting and not self.replace:
+            raise OperationRefused(
+                f"{voting} keepers vote, but this member knows {known}: give it the address of "
+                "each one with --keeper. To continue with fewer keepers, pass --replace"
+            )
+        try:
+            async with asyncio.timeout(self.timeout):
+                await transport.keep(
+                    node.admin, replace=self.replace, by=caller.by, timeout=self.timeout / 2
+                )
+        except OtherCopy as error:
+            raise OperationRefused(f"{error} Pass --replace to do so.") from error
+        except TimeoutError:
+            deleted = ", and another copy may have been deleted" if self.replace else ""
+            raise OutcomeUnknown(
+                f"the change did not finish within {self.timeout:g} s{deleted}: `wraft status` "
+                "shows who votes"
+            ) from None
+        return node.status().voters
+
+
+class Transfer(Request[NodeId], frozen=True):
+    """Makes a voter the leader. Returns the id of the new leader."""
+
+    for_admins = True
+
+    timeout: Seconds
+    to: NodeId | None = None
+    """If None, the voter with the most complete log."""
+
+    async def run(self, member: AnyMember, caller: Caller) -> NodeId:
+        admin = member.node.admin
+        return await admin.transfer_leadership(self.to, by=caller.by, timeout=self.timeout)
+
+
+class TakeSnapshot(Request[int], frozen=True):
+    """Stores a snapshot now. Returns the index of the last entry in it."""
+
+    for_admins = True
+
+    timeout: Seconds
+    accept_replay: bool = False
+
+    async def run(self, member: AnyMember, _caller: Caller) -> int:
+        node = member.node
+        wanted = node.status().applied_index
+        node.admin.take_snapshot(accept_replay=self.accept_replay)
+        try:
+            async with asyncio.timeout(self.timeout):
+                while (status := node.status()).log.snapshot_index < wanted:
+                    if status.error is not None:
+                        raise Stopped(status.error)
+                    await asyncio.sleep(_POLL_INTERVAL)
+        except TimeoutError:
+            raise OutcomeUnknown(
+                f"no snapshot was stored within {self.timeout:g} s, but one may still be stored "
+                "later: see the member's log"
+            ) from None
+        return status.log.snapshot_index
+
+
+class BackupFile(msgspec.Struct, frozen=True):
+    """The content of a backup file."""
+
+    cluster: str
+    created: str
+    """The member's time, like "2026-12-28 01:30:00 UTC"."""
+    state: str
+    """The class of the state, "module:Class"."""
+    data: bytes
+
+
+class TakeBackup(Request[BackupFile], frozen=True):
+    """Calls `Admin.backup`. The result contains all data, including the records of tokens."""
+
+    for_admins = for_programs = is_read_only = True
+
+    timeout: Seconds
+
+    async def run(self, member: AnyMember, caller: Caller) -> BackupFile:
+        created = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime())
+        data = await member.node.admin.backup(timeout=self.timeout)
+        fields = {"event": "BackupTaken", "by": caller.by}
+        _log.info("took a backup for %s", printable(caller.by), extra={"fields": fields})
+        return BackupFile(member.node.status().cluster, created, member.state_reference, data)
+
+
+# --- tokens ---------------------------------------------------------------------------------------
+
+
+class CreateToken(Request[str], frozen=True):
+    """Calls `Tokens.create`. Returns the token."""
+
+    for_admins = for_programs = True
+
+    timeout: Seconds
+    rights: Rights
+    name: str = ""
+    expires: Seconds | None = None
+
+    async def run(self, member: AnyMember, caller: Caller) -> str:
+        return await member.tokens.create(
+            self.rights,
+            name=self.name,
+            expires=self.expires,
+            creator=caller.id,
+            by=caller.by,
+            timeout=self.timeout,
+        )
+
+
+class ListTokens(Request[tuple[TokenInfo, ...]], frozen=True):
+    """Calls `Tokens.list`."""
+
+    for_admins = for_programs = is_read_only = True
+
+    timeout: Seconds
+
+    async def run(self, member: AnyMember, _caller: Caller) -> tuple[TokenInfo, ...]:
+        return await member.tokens.list(timeout=self.timeout)
+
+
+class RevokeToken(Request[tuple[str, ...]], frozen=True):
+    """Calls `Tokens.revoke` or `revoke_all`. Returns the ids."""
+
+    for_admins = for_programs = True
+
+    timeout: Seconds
+    id: str | None
+    """If None, revoke all tokens."""
+
+    async def run(self, member: AnyMember, caller: Caller) -> tuple[str, ...]:
+        if self.id is None:
+            return await member.tokens.revoke_all(by=caller.by, timeout=self.timeout)
+        await member.tokens.revoke(self.id, by=caller.by, timeout=self.timeout)
+        return (self.id,)
+
+
+# --- the member's side ----------------------------------------------------------------------------
+
+AnyRequest: Final[Any] = reduce(or_, Request.__subclasses__())
+_decode: Final = MsgpackDecoder(AnyRequest).decode
+
+
+def decode_request(data: bytes) -> Request[Any]:
+    """:raises RequestFailed: the data is not a known request"""
+    try:
+        request: Request[Any] = _decode(data)
+    except msgspec.DecodeError as error:
+        text = f"the member does not know this request, and may be running another version: {error}"
+        raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
+    return request
+
+
+async def handle_request(
+    member: AnyMember, data: bytes, guard: Guard, *, in_program: bool = False
+) -> object:
+    """Check an encoded request against the caller's rights, run it, and return its result."""
+    request, caller = decode_request(data), guard.caller
+    if caller.id or not caller.rights.is_all:
+        request.authorize(member, guard)
+    if in_program and not request.for_programs:
+        text = "this member is embedded in a program, and accepts only init, token and backup"
+        raise RequestFailed(ExitCode.FAILED, "Refused", text)
+    name = type(request).__name__
+    fields = {"event": "RequestReceived", "request": name, "by": caller.by}
+    _log.debug("request: %s", name, extra={"fields": fields})
+    return await request.run(member, caller)

@@ -1,0 +1,482 @@
+"""The part of a member that serves clients: it forwards proposals and answers queries."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from contextlib import suppress
+from math import inf
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, runtime_checkable
+from weakref import WeakValueDictionary
+
+import msgspec
+
+from wraft.coordination import Coordination, PermissionDenied
+from wraft.coordination.unstable import AnyQuery, NodeConnection, expire_leases
+from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, Status, Stopped
+from wraft.core.errors import StateFailed
+from wraft.core.unstable import (
+    EXPIRED,
+    FAILED,
+    Answer,
+    ClientPort,
+    Outcome,
+    RequestId,
+    decode_session_commands,
+)
+from wraft.node._errors import NodeError, exit_code_of, name_of_error
+from wraft.node._service.budget import POLL_INTERVAL, Budget
+from wraft.node._service.messages import (
+    PAGE_BYTES,
+    Answered,
+    Answers,
+    Applied,
+    Ask,
+    Call,
+    Connection,
+    ErrorResponse,
+    Forget,
+    FromMember,
+    Hello,
+    LeaderChanged,
+    NextPage,
+    Page,
+    Propose,
+    Rejected,
+    SnapshotInstalled,
+    Welcome,
+    decode_from_client,
+    encode,
+)
+from wraft.node._service.rights import ALL_RIGHTS, Caller, Guard, Rights, session_name
+from wraft.node._service.tokens import Tokens
+from wraft.transport.common.unstable.client_token import Admission, Verdict
+
+if TYPE_CHECKING:
+    from wraft.transport.tcp import ClientConnection
+
+_MAX_MESSAGE: Final = PAGE_BYTES + 1024
+"""Fits any batch or query. Messages from tokens are limited because decoding cannot be paused."""
+_MAX_DENIED: Final = 4096
+_MAX_REASON: Final = 200
+"""The limits on the number and length of outcomes that are sent for a rejected batch."""
+_decode_query = MsgpackDecoder(AnyQuery).decode
+
+TOKEN_LEASE: Final = 10.0
+"""Seconds for which a member trusts what it knows about tokens, from the start of a linearizable
+read. That outlasts an election, and bounds how long a cut-off member serves a revoked token."""
+_RENEW_AFTER: Final = 3.0
+_REVIEW_INTERVAL: Final = 0.5
+_CHECK_TIMEOUT: Final = 5.0
+"""Seconds that a new client waits for a leader: less than the TCP `CONNECT_TIMEOUT`."""
+_RESPONSE_GRACE: Final = 2.0
+"""Seconds to finish responding after a token has ended: a command may revoke its own token."""
+_LEASE_GRACE: Final = 15.0
+"""Seconds for which leases outlast their token, so that an honest holder of a lock stops first."""
+_SWEEP_INTERVAL: Final = 2.0
+_SWEEP_BATCH: Final = 1000
+
+Handle: TypeAlias = Callable[[bytes, Guard], Awaitable[object]]
+"""Authorizes and executes an encoded CLI request, and returns its result."""
+
+
+Serve: TypeAlias = Callable[["ClientConnection"], "ServedClient"]
+Admit: TypeAlias = Callable[[str], Awaitable[Admission]]
+
+
+@runtime_checkable
+class ServingTransport(Protocol):
+    """A transport to which clients can connect."""
+
+    def serve_clients(self, serve: Serve, admit: Admit, /) -> None:
+        """Call `serve` with each client that connects. `admit` looks up the id of a token."""
+
+
+class ClientServer:
+    """Serves all clients of a member, in the event loop of its node."""
+
+    def __init__(self, handle: Handle) -> None:
+        self.handle = handle
+        self._node: Node[Any] | None = None
+        self._served: set[ServedClient] = set()
+        self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
+        self._leader: str | None = None
+
+    def start(self, node: Node[Any], transports: Iterable[object]) -> None:
+        """Serve the clients that connect to these transports, if they allow it."""
+        self._node = node
+        self._leader = _leader_for_clients(node.status())
+        node.observe_status(self._on_status)
+        gate = _Gate(node, self.serve, self._served)
+        for transport in transports:
+            if isinstance(transport, ServingTransport):
+                transport.serve_clients(gate.serve, gate.admit)
+
+    def serve(self, connection: Connection, caller: Caller) -> ServedClient:
+        """Serve a client that has connected. Before `start`, only commands are served."""
+        budget = self._budgets.setdefault(caller.id, Budget()) if caller.id else Budget()
+        served = ServedClient(
+            self._node, connection, caller, budget, handle=self.handle, forget=self._served.discard
+        )
+        self._served.add(served)
+        return served
+
+    def _on_status(self, status: Status) -> None:
+        clients = (served for served in tuple(self._served) if served.is_client)
+        if status.error is not None or status.state.error is not None:
+            # Other members can serve the clients. Commands get the response of this one.
+            for served in clients:
+                served.close(f"this member has stopped: {status.error or status.state.error}")
+        elif status.node_id in status.comparison.corrupt_members:
+            for served in clients:  # Their watches follow this state.
+                served.close("this member's state differs from the cluster's")
+        elif (leader := _leader_for_clients(status)) != self._leader:
+            self._leader = leader
+            for served in clients:
+                served.send(LeaderChanged(leader))
+
+
+class _Gate:
+    """Admits network clients, and serves each one for as long as its token is known to be valid.
+
+    :param served: all clients of the member
+    """
+
+    def __init__(
+        self,
+        node: Node[Any],
+        serve: Callable[[Connection, Caller], ServedClient],
+        served: set[ServedClient],
+    ) -> None:
+        self._node = node
+        self._serve = serve
+        self._served = served
+        self._holders: set[ServedClient] = set()
+        """The clients that authenticated with a token."""
+        self._tokens = Tokens(node)
+        self._confirmed = -inf
+        """This member knows of every revocation made before this time."""
+        self._renewing: asyncio.Task[bool] | None = None
+        self._timer: asyncio.TimerHandle | None = None
+        self._sweeping: asyncio.Task[None] | None = None
+        node.observe_status(self._on_status)
+        self._on_status(node.status())
+
+    async def admit(self, token_id: str) -> Admission:
+        """Look up a token. A member that is behind may not know of new or revoked tokens."""
+        is_current = await self._confirm()
+        admission = self._tokens.admission(token_id)
+        if is_current or admission.verdict is Verdict.REVOKED:
+            return admission
+        return Admission(Verdict.UNAVAILABLE, admission.verifier)
+
+    def serve(self, connection: ClientConnection) -> ServedClient:
+        """Serve an authenticated client."""
+        if not connection.token:
+            return self._serve(
+                connection, Caller("", f"the cluster key from {connection.host}", ALL_RIGHTS)
+            )
+        token = self._tokens.find(connection.token)
+        name = f" ({token.name})" if token and token.name else ""
+        by = f"token {connection.token}{name} from {connection.host}"
+        served = self._serve(
+            connection, Caller(connection.token, by, token.rights if token else Rights())
+        )
+        self._holders.add(served)
+        self._review(served)
+        if self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
+        return served
+
+    def _on_status(self, status: Status) -> None:
+        self._review_all()
+        is_leader = status.leader == status.node_id and status.error is None
+        if is_leader and self._sweeping is None and isinstance(self._node.state, Coordination):
+            self._sweeping = asyncio.create_task(self._end_orphaned_leases(self._node.state))
+        elif not is_leader and self._sweeping is not None:
+            self._sweeping.cancel()
+            self._sweeping = None
+
+    async def _end_orphaned_leases(self, state: Coordination) -> None:
+        """End the leases of tokens that are no longer valid, with their keys, locks and claims.
+
+        A renewal during the grace period saves a lease, because this member's clock may be wrong.
+        """
+        while True:
+            commands = expire_leases(
+                state, lambda token: self._tokens.validity(token)[0] is not Verdict.ACCEPTED
+            )
+            await asyncio.sleep(_LEASE_GRACE if commands else _SWEEP_INTERVAL)
+            with suppress(RaftError):  # The next round finds them again.
+                for start in range(0, len(commands), _SWEEP_BATCH):
+                    await self._node.propose_many(commands[start : start + _SWEEP_BATCH])
+
+    async def _confirm(self) -> bool:
+        """Renew `TOKEN_LEASE`, and return whether that succeeded."""
+        started = monotonic()
+        try:
+            await self._tokens.catch_up(_CHECK_TIMEOUT)
+        except RaftError:
+            return False
+        self._confirmed = max(self._confirmed, started)
+        return True
+
+    def _tick(self) -> None:
+        self._timer = None
+        self._review_all()
+        if self._holders:
+            self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
+            is_due = monotonic() - self._confirmed >= _RENEW_AFTER
+            if is_due and (self._renewing is None or self._renewing.done()):
+                self._renewing = asyncio.create_task(self._confirm())
+
+    def _review_all(self) -> None:
+        self._holders &= self._served
+        for served in self._holders:
+            self._review(served)
+
+    def _review(self, served: ServedClient) -> None:
+        token_id, lease_ends = served.caller.id, self._confirmed + TOKEN_LEASE
+        verdict, seconds_left = self._tokens.validity(token_id)
+        if verdict is not Verdict.ACCEPTED:
+            served.dismiss(verdict.explain(token_id))
+        elif lease_ends <= monotonic():
+            served.dismiss(Verdict.UNAVAILABLE.explain(token_id))
+        else:
+            served.serve_until(min(lease_ends, monotonic() + seconds_left))
+
+
+def _leader_for_clients(status: Status) -> str | None:
+    """A lagging member cannot answer queries, so it reports no leader to make its clients leave."""
+    return None if status.node_id in status.peers.lagging_members else status.leader
+
+
+class ServedClient:
+    """A connected client. Implements wraft.core's `RemoteClient` and the transport's `Served`.
+
+    Messages are never dropped silently. If one cannot be sent, the connection is closed, which
+    tells the client that it may have missed something.
+    """
+
+    def __init__(
+        self,
+        node: Node[Any] | None,
+        connection: Connection,
+        caller: Caller,
+        budget: Budget,
+        *,
+        handle: Handle,
+        forget: Callable[[ServedClient], None],
+    ) -> None:
+        self.caller = caller
+        self._guard = Guard(caller, None if node is None else node.state)
+        self._is_limited = not caller.rights.is_all
+        self._node = node
+        self._connection = connection
+        self._budget = budget
+        self._turns = asyncio.Lock()
+        self._handle_request = handle
+        self._is_closing = False
+        self._until = inf
+        self._dismissal = ""
+        self._forget = forget
+        self._port: ClientPort | None = None
+        self._node_connection: NodeConnection | None = None
+        self._queries: dict[int, asyncio.Task[None]] = {}
+        self._sending = asyncio.Lock()
+        self._paging = asyncio.Lock()
+        self._page_received = asyncio.Event()
+
+    @property
+    def is_client(self) -> bool:
+        """Whether it has sent `Hello`, which CLI commands do not."""
+        return self._port is not None
+
+    def close_after_response(self) -> None:
+        """Close the connection now, or after responding to a CLI request in progress."""
+        self._is_closing = True
+        if self.is_client or not self._queries:
+            self.close("this member is stopping")
+
+    def serve_until(self, time: float) -> None:
+        """Accept messages until this `monotonic` time. Timers do not fire in a frozen process."""
+        if not self._dismissal:
+            self._until = time
+
+    def dismiss(self, reason: str) -> None:
+        """Stop accepting messages and close the connection, letting a CLI request finish first."""
+        if self._dismissal:
+            return
+        self._until, self._dismissal = -inf, reason
+        if self.is_client or not self._queries:
+            self.close(reason)
+        else:
+            asyncio.get_running_loop().call_later(_RESPONSE_GRACE, self.close, reason)
+
+    def send(self, message: FromMember) -> None:
+        """Send a message, or close the connection."""
+        if not self._connection.send(encode(message)):
+            self.close("this client reads too slowly")
+
+    def close(self, reason: str) -> None:
+        """Close the connection."""
+        self._connection.close(reason)
+        self.on_closed()
+
+    def on_closed(self) -> None:
+        """The connection has ended."""
+        self._forget(self)
+        if self._port is not None:
+            self._port.close()
+        for task in self._queries.values():
+            task.cancel()
+
+    # --- what the client sends --------------------------------------------------------------------
+
+    def on_message(self, message: bytes) -> None:
+        """Handle a message from the client."""
+        if monotonic() >= self._until:
+            self.close(self._dismissal or "this member has to check the token again")
+            return
+        if len(message) > _MAX_MESSAGE and self.caller.id:
+            self.close(f"a message has {len(message)} bytes, but the limit is {_MAX_MESSAGE}")
+            return
+        try:
+            self._handle(message)
+        except msgspec.DecodeError as error:
+            self.close(
+                f"this member cannot decode a message, which may be from another version: {error}"
+            )
+        except RaftError as error:
+            self.close(str(error))
+
+    def _handle(self, data: bytes) -> None:
+        match decode_from_client(data):
+            case Hello(client) if self._port is None and self._node is not None:
+                try:
+                    self._node_connection = NodeConnection(self._node)
+                except TypeError as error:  # The member runs a different State.
+                    self.send(Rejected(str(error)))
+                    return
+                self._port = port = self._node.serve_client(
+                    session_name(self.caller.id, client), self
+                )
+                who = self.caller.id, self.caller.rights
+                self.send(Welcome(port.proposed_at, port.state_version, *port.cluster, *who))
+                self.send(LeaderChanged(_leader_for_clients(self._node.status())))
+            case Propose(request, batch, state_version) if self._port is not None:
+                if not self._is_limited or self._admit(self._port, request, batch):
+                    self._port.propose(request, batch, state_version)
+            case Ask() as ask if self._node_connection is not None:
+                self._start(ask.number, len(data), self._answer(self._node_connection, ask))
+            case Call(number, request):
+                self._start(number, len(data), self._respond(number, request))
+            case Forget(number):
+                task = self._queries.get(number)
+                if task is not None:
+                    task.cancel()
+            case NextPage():
+                self._page_received.set()
+            case other:
+                self.close(f"an unexpected {type(other).__name__}")
+
+    def _admit(self, port: ClientPort, request: RequestId, data: bytes) -> bool:
+        """Return whether the caller may propose a batch. If not, all of its commands fail."""
+        batch = decode_session_commands(data)
+        try:
+            self._guard.check_batch(port, request, batch)
+        except PermissionDenied as error:
+            outcome = Outcome(FAILED, f"{type(error).__name__}: {error}"[:_MAX_REASON].encode())
+            count = min(len(batch.commands), _MAX_DENIED)
+            self.send(Applied(request, (outcome,) * count, port.proposed_at))
+            return False
+        return True
+
+    def _start(self, number: int, size: int, work: Coroutine[Any, Any, None]) -> None:
+        if (earlier := self._queries.pop(number, None)) is not None:
+            earlier.cancel()  # Otherwise it would escape the limit, and outlive the connection.
+        try:
+            reserved = self._budget.reserve(size)
+        except Overloaded as error:
+            work.close()
+            self.send(_error_response(number, error))
+            return
+        self._queries[number] = task = asyncio.create_task(work)
+
+        def forget(_: object) -> None:
+            self._budget.release(reserved)
+            if self._queries.get(number) is task:
+                del self._queries[number]
+
+        task.add_done_callback(forget)
+
+    async def _respond(self, number: int, data: bytes) -> None:
+        async def respond() -> bytes:
+            return encode(await self._handle_request(data, self._guard))
+
+        try:
+            await self._send_answer(number, await self._budget.run(respond(), self._turns))
+        except (RaftError, NodeError, TypeError, ValueError) as error:
+            await self._send_when_possible(_error_response(number, error))
+        if self._is_closing:
+            self.close("this member is stopping")
+
+    async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
+        async def answer() -> bytes:
+            query: Any = _decode_query(ask.query)
+            if self._is_limited:
+                self._guard.check_query(query)
+            return encode(await (connection.wait(query) if ask.wait else connection.query(query)))
+
+        try:
+            await self._send_answer(ask.number, await self._budget.run(answer(), self._turns))
+        except (Stopped, StateFailed) as error:
+            self.close(str(error))  # Another member can answer.
+        except (RaftError, ValueError) as error:  # ValueError: also an unknown query
+            await self._send_when_possible(_error_response(ask.number, error))
+
+    async def _send_answer(self, number: int, data: bytes) -> None:
+        self._budget.unsent_bytes += len(data)
+        try:
+            if len(data) <= PAGE_BYTES:
+                await self._send_when_possible(Answered(number, data))
+            else:
+                await self._send_pages(number, data)
+        finally:
+            self._budget.unsent_bytes -= len(data)
+
+    async def _send_pages(self, number: int, data: bytes) -> None:
+        async with self._paging:
+            for start in range(0, len(data), PAGE_BYTES):
+                end = start + PAGE_BYTES
+                self._page_received.clear()
+                await self._send_when_possible(Page(number, data[start:end], end >= len(data)))
+                await self._page_received.wait()
+
+    async def _send_when_possible(self, answer: Answered | Page | ErrorResponse) -> None:
+        message = encode(answer)
+        async with self._sending:  # Only one of the waiting answers polls.
+            while not self._connection.send(message):  # noqa: ASYNC110 - nothing reports it
+                await asyncio.sleep(POLL_INTERVAL)
+
+    # --- results of its proposals -----------------------------------------------------------------
+
+    def on_answers(self, answers: Sequence[Answer]) -> None:
+        """See `RemoteClient`."""
+        self.send(Answers(tuple(answers)))
+
+    def on_applied(
+        self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
+    ) -> None:
+        """See `RemoteClient`."""
+        has_expired = any(outcome.status == EXPIRED for outcome in outcomes)
+        self.send(Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b""))
+
+    def on_snapshot_installed(self) -> None:
+        """See `RemoteClient`."""
+        self.send(SnapshotInstalled())
+
+
+def _error_response(number: int, error: Exception) -> ErrorResponse:
+    return ErrorResponse(number, name_of_error(error), str(error), exit_code_of(error))

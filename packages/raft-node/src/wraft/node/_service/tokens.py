@@ -1,0 +1,298 @@
+"""Client tokens, which are stored in the cluster's replicated metadata without their secrets.
+
+Each member judges expiry by its own wall clock. `Node.now` never goes backwards, so using it would
+let a single wrong clock expire tokens permanently.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from math import inf
+from random import SystemRandom
+from time import monotonic
+from typing import Any, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from wraft.core import (
+    InvalidConfig,
+    MsgpackDecoder,
+    Node,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+)
+from wraft.core.unstable import check_number, check_type
+from wraft.node._service.rights import Rights
+from wraft.transport.common.unstable.client_token import (
+    Admission,
+    ClientToken,
+    Verdict,
+    Verifier,
+    new_token,
+)
+
+_TIMEOUT: Final = 30.0
+"""The default timeout of a change of the tokens, in seconds."""
+_PREFIX: Final = "token/"
+_MAX_BYTES: Final = 64 * 1024
+"""The limit for all tokens together. The rest of the metadata is for other uses of
+`Admin.set_metadata`."""
+_KEPT_REVOKED: Final = 32
+"""How many revoked tokens are kept, so that members can prove the revocation to their clients."""
+_MAX_NAME: Final = 64
+_PAUSE: Final = 0.1
+"""The maximum delay before retrying after a conflicting change, in seconds."""
+
+_random = SystemRandom()
+
+
+class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """A token without its secret."""
+
+    id: str
+    name: str
+    rights: Rights
+    created: float
+    """Unix time."""
+    ends: float | None
+    """The Unix time at which it expires, or was revoked, or None if it never expires."""
+    state: str
+    """One of "valid", "expired" and "revoked"."""
+
+
+class _Record(msgspec.Struct, frozen=True, array_like=True):
+    """Revoking does not change its size, so it works when the metadata is full."""
+
+    verifier: Verifier
+    name: str
+    rights: Rights
+    created: float
+    ends: float
+    is_revoked: bool = False
+
+    def verdict(self, now: float) -> Verdict:
+        if self.is_revoked:
+            return Verdict.REVOKED
+        return Verdict.EXPIRED if self.ends <= now else Verdict.ACCEPTED
+
+
+_decode: Final = MsgpackDecoder(_Record).decode
+_encode: Final = msgspec.msgpack.encode
+
+
+class Tokens:
+    """Creates, lists and revokes client tokens. Available on any member as `member.tokens`.
+
+    All methods need a leader, and raise the errors of `Node.read` and `Admin.set_metadata`.
+    `timeout` is in seconds, and `by` identifies the requester in the log.
+    """
+
+    def __init__(self, node: Node[Any]) -> None:
+        self._node = node
+        self._creating = asyncio.Lock()
+        self._index = -1
+        self._decoded: dict[str, _Record] = {}
+
+    async def create(
+        self,
+        rights: Rights,
+        *,
+        name: str = "",
+        expires: float | None = None,
+        creator: str = "",
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> str:
+        """Create and return a token, which is valid on all members immediately.
+
+        The token cannot be retrieved again later.
+
+        :param name: a label for `list` and the log
+        :param expires: the token's lifetime in seconds, or None if it never expires
+        :param creator: the id of the requesting token, which must still be valid
+        :raises InvalidConfig: an argument is invalid, or `rights` grants nothing
+        :raises OperationRefused: the tokens would exceed 64 KiB in total (about 400 tokens)
+        """
+        from wraft.transport.tcp import verifier_of  # noqa: PLC0415  loads slowly
+
+        _check(rights, name, expires)
+        text, end = new_token(), monotonic() + _limit(timeout)
+        token = ClientToken(text)
+        async with self._creating:
+            # Write only if nothing has changed since the checks: a revocation may come at any time.
+            while True:
+                seconds = max(end - monotonic(), _PAUSE)
+                await self.catch_up(seconds)
+                verdict = self.validity(creator)[0]
+                if creator and verdict is not Verdict.ACCEPTED:
+                    raise OperationRefused(verdict.explain(creator))
+                now, admin = self._node.wall_clock(), self._node.admin
+                ends = inf if expires is None else now + expires
+                record = _Record(verifier_of(token), name, rights, now, ends)
+                values, index = self._adding(token.id, record), admin.metadata_index
+                try:
+                    await admin.set_metadata(values, expected_index=index, by=by, timeout=seconds)
+                except OperationRefused:
+                    if monotonic() >= end:
+                        raise
+                    await asyncio.sleep(_random.uniform(0, _PAUSE))
+                else:
+                    return text
+
+    def _adding(self, token_id: str, record: _Record) -> dict[str, bytes | None]:
+        """Return the change that adds a token, and deletes as many old ones as necessary.
+
+        This member's clock may be ahead, so an expired token is deleted only if its space is
+        needed, and if it had already expired when another stored token was created.
+        """
+        records, new = self._records(), _encode(record)
+        now = min(record.created, max((one.created for one in records.values()), default=0.0))
+        ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
+        ended.sort(key=lambda one: (not records[one].is_revoked, records[one].ends))
+        revoked = sum(one.is_revoked for one in records.values())
+        sizes = {one: len(_PREFIX + one) + len(_encode(records[one])) for one in records}
+        size = sum(sizes.values()) + len(_PREFIX + token_id) + len(new)
+        values: dict[str, bytes | None] = {_PREFIX + token_id: new}
+        for deleted, oldest in enumerate(ended):
+            if revoked - deleted <= _KEPT_REVOKED and size <= _MAX_BYTES:
+                break
+            values[_PREFIX + oldest] = None
+            size -= sizes[oldest]
+        if size > _MAX_BYTES:
+            raise OperationRefused(
+                f"the tokens would take {size} bytes, but may take {_MAX_BYTES}: revoke some first"
+            )
+        return values
+
+    async def list(self, *, timeout: float | None = None) -> tuple[TokenInfo, ...]:  # noqa: ASYNC109 - as above
+        """Return all valid tokens and the most recently expired or revoked ones, oldest first."""
+        await self.catch_up(timeout)
+        found = filter(None, map(self.find, self._records()))
+        return tuple(sorted(found, key=lambda token: token.created))
+
+    async def revoke(
+        self,
+        token_id: str,
+        *,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - as above
+    ) -> None:
+        """Revoke a token permanently, ending its connections and watches. Idempotent.
+
+        :param token_id: the 12 digits after ``wraft_`` in the token
+        :raises OperationRefused: there is no such token
+        """
+        await self.catch_up(timeout)
+        record = self._records().get(token_id)
+        if record is None:  # Do not echo the argument: it may be a whole token.
+            raise OperationRefused("there is no token with this id: `wraft token list` shows all")
+        if not record.is_revoked:
+            await self._revoke({token_id: record}, by, timeout)
+
+    async def revoke_all(
+        self,
+        *,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - as above
+    ) -> tuple[str, ...]:
+        """Revoke all tokens, including any that are created concurrently, and return their ids.
+
+        :raises OutcomeUnknown: some may be left; call it again
+        """
+        end = monotonic() + _limit(timeout)
+        revoked: dict[str, _Record] = {}
+        while True:
+            try:
+                await self.catch_up(timeout)
+                left = {one: each for one, each in self._records().items() if not each.is_revoked}
+                if not left:
+                    return tuple(revoked)
+                if revoked and monotonic() >= end:
+                    break
+                await self._revoke(left, by, timeout)
+            except RaftError as error:
+                if not revoked:
+                    raise
+                raise OutcomeUnknown("tokens were revoked, but some may be left") from error
+            revoked |= left
+        raise OutcomeUnknown("new tokens are still being created, so some are left: try again")
+
+    async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
+        now = self._node.wall_clock()
+        values = {
+            _PREFIX + one: _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
+            for one, record in records.items()
+        }
+        by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
+        await self._node.admin.set_metadata(values, by=by, timeout=seconds)
+
+    # --- for the server of clients ----------------------------------------------------------------
+
+    async def catch_up(self, seconds: float | None) -> None:
+        """Wait until this member has applied every change committed before this call."""
+        await self._node.read(lambda _: None, timeout=seconds)
+
+    def find(self, token_id: str) -> TokenInfo | None:
+        """Return what this member knows about a token now."""
+        record = self._records().get(token_id)
+        if record is None:
+            return None
+        verdict = record.verdict(self._node.wall_clock())
+        return TokenInfo(
+            id=token_id,
+            name=record.name,
+            rights=record.rights,
+            created=record.created,
+            ends=None if record.ends == inf else record.ends,
+            state="valid" if verdict is Verdict.ACCEPTED else verdict.value,
+        )
+
+    def admission(self, token_id: str) -> Admission:
+        """Return what the handshake needs to know about a token."""
+        record = self._records().get(token_id)
+        if record is None:
+            return Admission(Verdict.UNKNOWN)
+        return Admission(record.verdict(self._node.wall_clock()), record.verifier)
+
+    def validity(self, token_id: str) -> tuple[Verdict, float]:
+        """Return whether a token is valid now, and for how many more seconds."""
+        record, now = self._records().get(token_id), self._node.wall_clock()
+        return (
+            (Verdict.UNKNOWN, 0.0) if record is None else (record.verdict(now), record.ends - now)
+        )
+
+    def _records(self) -> dict[str, _Record]:
+        admin = self._node.admin
+        if admin.metadata_index != self._index:
+            self._index, self._decoded = admin.metadata_index, {}
+            for name, value in admin.metadata.items():
+                if name.startswith(_PREFIX):
+                    with suppress(msgspec.DecodeError):  # Any program can set metadata.
+                        self._decoded[name.removeprefix(_PREFIX)] = _decode(value)
+        return self._decoded
+
+
+def _limit(timeout: float | None) -> float:
+    if timeout is None:
+        return _TIMEOUT
+    check_number("timeout", timeout)
+    return timeout
+
+
+def _check(rights: Rights, name: str, expires: float | None) -> None:
+    check_type("rights", rights, Rights, "a Rights")
+    try:
+        # Every member must be able to decode it. This also catches "jobs/" for ("jobs/",).
+        MsgpackDecoder(Rights).decode(_encode(rights))
+    except (TypeError, msgspec.DecodeError) as error:
+        raise InvalidConfig(f"rights is invalid: {error}") from error
+    if rights == Rights():
+        raise InvalidConfig("the token would have no rights: grant read, write, propose or admin")
+    check_type("name", name, str, "a string")
+    if len(name) > _MAX_NAME or not name.isprintable():
+        raise InvalidConfig(f"name must be one line of at most {_MAX_NAME} characters")
+    if expires is not None:
+        check_number("expires", expires)

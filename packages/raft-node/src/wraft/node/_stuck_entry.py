@@ -1,0 +1,111 @@
+"""Identifies the entry that a member is stuck on, even if its process has hung or crashed.
+
+Such a process cannot answer requests, so the file `applying` in the data directory holds the index
+of the entry being applied, or 0. The file is memory-mapped: updating it needs no system call, other
+processes see the update immediately, and it survives a crash of the process.
+"""
+
+from __future__ import annotations
+
+import logging
+import mmap
+import shlex
+import struct
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Final
+
+from wraft.node._data_directory import APPLYING
+
+STUCK_AFTER: Final = 1.0
+"""Seconds in `State.apply` after which an entry counts as stuck. It is only reported."""
+
+_INDEX: Final = struct.Struct("Q")
+
+_log = logging.getLogger("wraft.node")
+
+
+def skip_advice(index: int, directory: str | Path = "DIRECTORY") -> str:
+    """Return advice for an entry that a member cannot apply."""
+    return (
+        f"Start this member with a program that can apply entry {index}. If there is none, stop "
+        f"all members and run `wraft force-new-cluster --skip {index} "
+        f"--data {shlex.quote(str(directory))}`."
+    )
+
+
+def describe_unfinished(index: int) -> str:
+    """Describe what `unfinished_entry` has found."""
+    return f"Entry {index} is not applied: the process hangs in State.apply, or exited there."
+
+
+def unfinished_entry(directory: Path) -> int:
+    """Return the index of the entry that this directory's member is stuck on, or 0.
+
+    Telling a stuck member from a busy one takes up to `STUCK_AFTER` seconds.
+    """
+    index, end = _read(directory), time.monotonic() + STUCK_AFTER
+    while index and time.monotonic() < end:
+        time.sleep(0.02)
+        if _read(directory) != index:
+            return 0
+    return index
+
+
+def _read(directory: Path) -> int:
+    try:
+        index: int = _INDEX.unpack((directory / APPLYING).read_bytes())[0]
+    except (OSError, struct.error):
+        return 0
+    return index
+
+
+@contextmanager
+def watch_applying(directory: Path) -> Iterator[memoryview | None]:
+    """Yield the `applying` argument for a `Node`, and log each entry that the node gets stuck on.
+
+    :param directory: a data directory that this process has locked
+    """
+    if index := _read(directory):
+        _report(index, directory, "the previous process exited while applying entry %d: retrying")
+    with ExitStack() as stack:
+        try:
+            with (directory / APPLYING).open("w+b", buffering=0) as file:
+                file.write(_INDEX.pack(0))
+                memory = stack.enter_context(mmap.mmap(file.fileno(), _INDEX.size))
+        except OSError as error:  # A member on a full disk can still be read.
+            _log.warning("%s cannot be written: %s", directory / APPLYING, error.strerror)
+            applying = None
+        else:
+            applying = stack.enter_context(memoryview(memory).cast("Q"))
+            stop = threading.Event()
+            arguments = (applying, directory, stop)
+            thread = threading.Thread(target=_watch, args=arguments, name=APPLYING, daemon=True)
+            thread.start()
+            stack.callback(thread.join)
+            stack.callback(stop.set)
+        yield applying
+
+
+def _watch(applying: memoryview, directory: Path, stop: threading.Event) -> None:
+    before = reported = 0
+    while not stop.wait(2 * STUCK_AFTER):
+        index = applying[0]
+        if index == before and index > reported:
+            reported = index
+            _report(
+                index, directory, "State.apply has not returned from entry %d for several seconds"
+            )
+        before = index
+
+
+def _report(index: int, directory: Path, text: str) -> None:
+    _log.error(
+        "%s. If the member does not get past it: %s",
+        text % index,
+        skip_advice(index, directory),
+        extra={"fields": {"event": "StuckEntry", "entry": index}},
+    )

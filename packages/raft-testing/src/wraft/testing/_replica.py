@@ -1,0 +1,149 @@
+"""A single replica of a State, without a cluster, an event loop or a real clock."""
+
+from typing import Any, Generic, TypeVar, overload
+
+from wraft.core import Call, StateChecks
+from wraft.core._driver.proposals import require_proposable
+from wraft.core._state_machine.sessions import (
+    NO_COMMANDS,
+    OWNER,
+    SessionCommands,
+    encode_session_commands,
+)
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.timeline import TIMER_INTERVAL
+from wraft.core.errors import CommandFailed, NondeterminismError
+from wraft.core.interfaces import HasApplyState
+
+S_co = TypeVar("S_co", covariant=True)
+C = TypeVar("C")
+R = TypeVar("R")
+
+
+class Replica(Generic[S_co]):
+    """Applies commands as a member would, with encoding, a context, timers and refusals.
+
+    For example::
+
+        table = Replica(Table())
+        table.propose(Table.deal(), sender="ann")
+        table.advance(30)
+        assert table.state.ends is None
+
+    :param now: the initial time, in seconds since 1970. Only ``advance`` changes it
+    :param seed: seeds ``Context.random``
+    :param version: the version of the state; defaults to the latest that it supports
+    :param check_seconds: the CPU time to spend on determinism checks before checking only some
+        commands (``wraft.core.StateChecks``), or None to disable the checks
+    :raises InvalidState: a member could not use this state
+    """
+
+    def __init__(
+        self,
+        state: S_co,
+        *,
+        now: float = 1_800_000_000.0,
+        seed: int = 0,
+        version: int | None = None,
+        check_seconds: float | None = 0.5,
+    ) -> None:
+        self.state = state
+        """Read it freely, but change it only through commands."""
+        untyped: Any = state
+        self._nondeterminism: list[NondeterminismError] = []
+        self._checks = None
+        if check_seconds is not None:
+            self._checks = StateChecks(self._nondeterminism.append, seconds=check_seconds)
+        self.machine: StateMachine = (
+            StateMachine(untyped) if self._checks is None else self._checks.machine(untyped)
+        )
+        """The state machine that wraps the state, as in a member."""
+        self.machine.use_version(self.machine.supported_version if version is None else version)
+        self.machine.timeline.cluster = str(seed)
+        self.machine.timeline.now = now
+        self._errors: list[Exception] = []
+        self.machine.on_failed = self._errors.append
+        self._next = 1
+
+    @property
+    def now(self) -> float:
+        """The ``Context.now`` of the next command."""
+        return self.machine.timeline.now
+
+    @overload
+    def propose(
+        self, command: Call[S_co, R], *, sender: str = "me", is_owner: bool = False
+    ) -> R: ...
+    @overload
+    def propose(
+        self: HasApplyState[C, R], command: C, *, sender: str = "me", is_owner: bool = False
+    ) -> R: ...
+    def propose(self, command: object, *, sender: str = "me", is_owner: bool = False) -> Any:
+        """Apply a command, and return its result.
+
+        :raises Refused: the command refused
+        :raises CommandFailed: the command or a timer raised another exception, which is the cause
+        :raises NondeterminismError: members would diverge after this command, or already have
+        :raises TypeError: the state does not accept this command
+        :raises TooLarge: the command exceeds the size limit
+        :raises ValueError: ``sender`` is empty
+        """
+        if not sender:
+            raise ValueError('only a timer has the sender "": let it run with advance')
+        machine, sender = self.machine, OWNER + sender if is_owner else sender
+        data = machine.encode_command(command)
+        require_proposable(data, sender)
+        if (needed := machine.version_needed_by(command)) > machine.version:
+            raise TypeError(f"{command!r} needs version {needed}, not {machine.version}")
+        number, self._next = self._next, self._next + 1
+        batch = SessionCommands("replica", number, number, (data,), sender=sender)
+        _, _, (outcome,) = machine.apply(encode_session_commands(batch))
+        self._raise_nondeterminism()
+        try:
+            result = machine.decode_result(outcome, command)
+        except CommandFailed as error:
+            cause = self._errors[0] if self._errors else None
+            self._errors.clear()
+            raise error from cause
+        self._raise_failure()
+        return result
+
+    def advance(self, seconds: float) -> None:
+        """Advance the clock. Each timer fires exactly on time, as if the cluster were always up.
+
+        :raises CommandFailed: a timer has raised an exception, which is the cause
+        :raises NondeterminismError: see ``propose``
+        :raises ValueError: ``seconds`` is negative or not finite
+        """
+        if not 0 <= seconds < float("inf"):
+            raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
+        end = self.now + seconds
+        time = max(self.now, min(self.machine.timeline.deadline, end))
+        while True:
+            self.machine.apply(NO_COMMANDS, time)
+            self._raise_nondeterminism()
+            self._raise_failure()
+            if time >= end:
+                return
+            deadline = self.machine.timeline.deadline
+            # A timer that keeps setting itself in the past fires as often as a leader would allow.
+            time = min(end, deadline if deadline > time else time + TIMER_INTERVAL)
+
+    def check_unchanged(self) -> None:
+        """:raises NondeterminismError: the state was changed since the last command"""
+        if self._checks is not None:
+            self._checks.check_unchanged()
+            self._raise_nondeterminism()
+
+    def _raise_nondeterminism(self) -> None:
+        if self._nondeterminism:
+            error = self._nondeterminism[0]
+            self._nondeterminism.clear()
+            self._errors.clear()
+            raise error
+
+    def _raise_failure(self) -> None:
+        if self._errors:
+            error = self._errors[0]
+            self._errors.clear()
+            raise CommandFailed(f"a timer has raised {type(error).__name__}: {error}") from error

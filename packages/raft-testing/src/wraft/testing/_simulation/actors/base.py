@@ -1,0 +1,33 @@
+"""The base class of actors."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from random import Random
+
+from wraft.core import NodeId
+from wraft.testing._simulation.cluster import SimulatedCluster
+
+
+class Actor(ABC):
+    """Acts on a cluster at random times, according to the cluster's profile."""
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+        self._profile = cluster.profile
+        self._events = cluster.events
+
+    @abstractmethod
+    def start(self) -> None:
+        """Start acting, and continue until the cluster's random events stop."""
+
+    def _repeat_at_member(
+        self, kind: str, mean: float, action: Callable[[NodeId, Random], None]
+    ) -> None:
+        """Like ``RandomEvents.repeat``, but pass ``action`` a random started member, if any."""
+
+        def act(rng: Random) -> None:
+            name = self._cluster.pick(rng)
+            if name is not None:
+                action(name, rng)
+
+        self._events.repeat(kind, mean, act)

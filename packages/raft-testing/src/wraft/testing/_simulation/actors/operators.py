@@ -1,0 +1,121 @@
+"""Operators that change the members, transfer leadership, and update the members' programs."""
+
+from functools import partial
+from random import Random
+
+from msgspec.structs import replace
+
+from wraft.core import NodeId
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._driver.driver import Driver
+from wraft.core._wire.messages import MembersChange
+from wraft.core.errors import RaftError
+from wraft.testing._simulation.actors.base import Actor
+from wraft.testing._simulation.ledgers import PROGRAMS, is_deep
+from wraft.testing._simulation.profiles import CHANGE_TIMEOUT
+
+
+class Operators(Actor):
+    """Requests membership changes and leadership transfers at random members."""
+
+    def start(self) -> None:
+        profile = self._profile
+        self._events.repeat("change", profile.change_members_every, self._change_members)
+        self._events.repeat("transfer", profile.transfer_every, self._transfer)
+
+    def _pick(self, rng: Random) -> Driver | None:
+        """Pick a running member. Leaders are more likely."""
+        names, leaders = self._cluster.running, self._cluster.leaders
+        if leaders and rng.random() < 0.5:
+            names = [name for name in names if name in leaders]
+        return self._cluster.members[rng.choice(names)].driver if names else None
+
+    def _change_members(self, rng: Random) -> None:
+        driver = self._pick(rng)
+        if driver is None or not driver.raft.configuration.members:
+            return
+        cluster, raft = self._cluster, driver.raft
+        change = self._random_change(raft.configuration, rng)
+        if cluster.history_of(raft.node_id) is not cluster.histories[-1]:
+            # Old members that have removed the survivor would ignore the new generation forever.
+            change = replace(change, remove=())
+        if change.add or change.remove:
+            value = None if change.remove else b"%d" % raft.commit_index
+            change = replace(change, metadata=((raft.node_id, value),), by="an operator")
+        expected = raft.configuration_index if rng.random() < 0.3 else 0
+        cluster.record("change", raft.node_id, change)
+        timeout = CHANGE_TIMEOUT
+        driver.change_members(change, expected, timeout, partial(self._record_end, "change"))
+
+    def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
+        """Choose new voters; the old ones become learners, and sometimes one is removed."""
+        cluster = self._cluster
+        present = sorted(set(cluster.members) - cluster.retired - set(configuration.tombstones))
+        size = rng.choice([n for n in (1, 2, 3, 3, 5) if n <= len(present)])
+        voters = set(rng.sample(present, size))
+        remove: set[NodeId] = set()
+        if len(present) > cluster.profile.members and rng.random() < 0.3:
+            remove = {rng.choice(sorted(configuration.replicas or present))} - voters
+        if configuration.keepers:
+            return MembersChange(remove=tuple(remove))
+        demote = set(configuration.voters) - voters - remove
+        target = rng.choice([0, 1, 3, 5]) if rng.random() < 0.3 else None
+        return MembersChange(
+            add=tuple(sorted(voters - set(configuration.voters))),
+            demote=tuple(sorted(demote)),
+            remove=tuple(sorted(remove)),
+            target_size=target,
+        )
+
+    def _transfer(self, rng: Random) -> None:
+        driver = self._pick(rng)
+        if driver is None:
+            return
+        to = rng.choice([None, *self._cluster.members])
+        self._cluster.record("transfer", driver.raft.node_id, to)
+        timeout = self._cluster.config.propose_timeout
+        driver.transfer_leadership(to, timeout, partial(self._record_end, "transfer"))
+
+    def _record_end(self, request: str, reply: object) -> None:
+        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
+        self._cluster.record(f"{request}: {outcome}")
+
+
+_DOWNGRADES = 0.2
+"""The probability that a member restarts with an older program."""
+
+
+class Updates(Actor):
+    """Restarts members with different program versions while clients write."""
+
+    def start(self) -> None:
+        self._repeat_at_member("update", self._profile.update_every, self._update)
+
+    def _update(self, name: NodeId, rng: Random) -> None:
+        cluster, member = self._cluster, self._cluster.members[name]
+        now = PROGRAMS.index(member.program)
+        new = max(now - 1, 0) if rng.random() < _DOWNGRADES else min(now + 1, len(PROGRAMS) - 1)
+        member.program = PROGRAMS[new]
+        cluster.record("update" if new > now else "older program", name, new + 1)
+        cluster.crash(name, clean=True)
+        cluster.restart_later(name, rng.random() * cluster.profile.down_time)
+
+    def finish(self) -> None:
+        """Stop every member that runs an older program, so that it restarts with the newest."""
+        for name, member in self._cluster.members.items():
+            if member.program is not PROGRAMS[-1]:
+                member.program = PROGRAMS[-1]
+                self._cluster.crash(name, clean=True)
+
+    def able_member(self) -> NodeId | None:
+        """Return a voter that can apply the whole log; None if there is none.
+
+        If there is one, the cluster must serve its clients, whichever programs the others run.
+        """
+        rafts = [member.raft for member in self._cluster.members.values() if member.raft]
+        newest = max(rafts, key=lambda raft: (raft.log.last_term, raft.log.last_index))
+        version = max(raft.configuration.state_version for raft in rafts)
+        if any(map(is_deep, range(2 * self._cluster.counts["write"]))):
+            version = PROGRAMS[-1].state_version  # Only the newest program can apply these writes.
+        voters = [raft for raft in rafts if raft.node_id in newest.configuration.voters]
+        return next((raft.node_id for raft in voters if raft.versions.own >= version), None)

@@ -1,0 +1,260 @@
+"""Conformance tests for ``interfaces.State``."""
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from functools import cached_property
+from math import inf
+from typing import Any, Final, TypeAlias
+
+import msgspec
+
+from wraft.core import Call, Context
+from wraft.core._determinism.values import difference
+from wraft.core._state_machine.digest import digest_of
+from wraft.core._state_machine.introspection import (
+    apply_function,
+    supported_version,
+    types_of_apply,
+)
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
+from wraft.core.interfaces import State
+from wraft.testing._replica import Replica
+
+Outcome: TypeAlias = tuple[str, Any]
+"""Whether ``apply`` returned or raised, and what."""
+
+_TIMERS_AT_THE_END: Final = 20
+"""A limit, because a timer can keep setting itself forever."""
+
+
+class StateConformance:
+    """The conformance suite for a ``State``.
+
+    For example::
+
+        class TestCounter(StateConformance):
+            def make(self) -> Counter:
+                return Counter()
+
+            def commands(self) -> Sequence[Increment]:
+                return [Increment(1), Increment(-5), Increment(2**40)]
+
+    ``check_state`` runs it in one call. The suite runs in one process, so it cannot find results
+    that depend on ``hash``, which differs between processes.
+    """
+
+    def make(self) -> State:
+        """Return a new state in its initial condition."""
+        raise NotImplementedError("define how to create your state: def make(self) -> State")
+
+    def commands(self) -> Sequence[Any]:
+        """Return the commands to apply, in log order.
+
+        Include every kind of command, some invalid ones, and some that depend on earlier ones.
+        """
+        raise NotImplementedError("define some commands: def commands(self) -> Sequence[Command]")
+
+    def sender(self, number: int) -> str:
+        """Return ``Context.sender`` for the command at index ``number`` in ``commands``.
+
+        Commands are one second apart. Timers fire only in the nondeterminism test; for the other
+        tests, list the timers' commands explicitly, with the sender "".
+        """
+        command = self._commands[number]
+        return "" if isinstance(command, Call) and command.__command__.timer_only else "me"
+
+    def encode(self, state: State) -> bytes:
+        """Return the content of a state. Override this if msgspec cannot encode it."""
+        try:
+            return msgspec.msgpack.encode(state)
+        except TypeError as error:
+            raise AssertionError(
+                f"msgspec cannot encode a {type(state).__name__} ({error}): "
+                "define encode(self, state) -> bytes"
+            ) from error
+
+    # --- types ------------------------------------------------------------------------------------
+
+    def test_apply_has_type_annotations(self) -> None:
+        self._types()
+
+    def test_commands_can_be_encoded(self) -> None:
+        for command, decoded in zip(self._commands, self._decoded(), strict=True):
+            assert type(decoded) is type(command), f"{command!r} was decoded as {decoded!r}"
+            assert decoded == command, f"{command!r} was decoded as {decoded!r}"
+
+    def test_results_can_be_encoded(self) -> None:
+        _, result_type = self._types()
+        state = self.make()
+        for number, command in enumerate(self._decoded()):
+            if isinstance(command, Call):
+                result_type = command.__command__.result_type
+            how, result = self._apply(state, command, number)
+            if how == "raised":
+                continue
+            try:
+                data = msgspec.msgpack.encode(result)
+                decoded = msgspec.msgpack.decode(data, type=result_type)
+            except (TypeError, ValueError, OverflowError) as error:
+                raise AssertionError(
+                    f"the result of {command!r} does not have the annotated type: {error}"
+                ) from error
+            assert decoded == result, f"{result!r} was decoded as {decoded!r}"
+            assert type(decoded) is type(result), f"{result!r} was decoded as {decoded!r}"
+
+    # --- apply ------------------------------------------------------------------------------------
+
+    def test_no_nondeterminism_is_detected(self) -> None:
+        """Commands must not depend on clocks, randomness, set order or data outside the fields."""
+        replica = Replica(self.make(), check_seconds=inf)
+        for number, command in enumerate(self._decoded()):
+            with suppress(CommandFailed, OutcomeUnknown):  # Expected outcomes, not failures.
+                if sender := self.sender(number):  # Timers fire on their own here.
+                    replica.propose(command, sender=sender)
+            with suppress(CommandFailed):
+                replica.advance(1)
+        with suppress(CommandFailed):
+            for _ in range(_TIMERS_AT_THE_END):
+                if (deadline := replica.machine.timeline.deadline) < inf:
+                    replica.advance(max(deadline - replica.now, 0))
+
+    def test_new_states_are_equal(self) -> None:
+        assert self.encode(self.make()) == self.encode(self.make()), "make returns different states"
+
+    def test_apply_is_deterministic(self) -> None:
+        one, other = self.make(), self.make()
+        first = [self._apply(one, command, n) for n, command in enumerate(self._decoded())]
+        second = [self._apply(other, command, n) for n, command in enumerate(self._decoded())]
+        for command, result, another in zip(self._commands, first, second, strict=True):
+            assert result == another, (
+                f"{command!r} had the result {result!r}, and {another!r} on another member"
+            )
+        assert self.encode(one) == self.encode(other), "the same log has led to different states"
+
+    def test_states_share_nothing(self) -> None:
+        unchanged = self.make()
+        before = self.encode(unchanged)
+        self._replay(self._decoded())
+        assert self.encode(unchanged) == before, "commands for one state have changed another"
+        assert self.encode(self.make()) == before, "a new state has the content of another"
+
+    def test_apply_does_not_change_the_command(self) -> None:
+        """The log and the observers share the same command object."""
+        commands = self._decoded()
+        before = [msgspec.msgpack.encode(command) for command in commands]
+        self._replay(commands)
+        for command, data in zip(commands, before, strict=True):
+            assert msgspec.msgpack.encode(command) == data, f"apply has changed {command!r}"
+
+    def test_the_commands_change_the_state(self) -> None:
+        """Otherwise the other tests would prove nothing."""
+        state = self.make()
+        outcomes = [self._apply(state, one, number) for number, one in enumerate(self._decoded())]
+        errors = "".join(f"; one raised {what}" for how, what in outcomes if how == "raised")
+        assert self.encode(state) != self.encode(self.make()), (
+            f"the commands have no effect{errors}"
+        )
+
+    # --- snapshots --------------------------------------------------------------------------------
+
+    def test_a_restored_state_is_like_the_original(self) -> None:
+        """It has the same content and the same results, after any number of commands."""
+        count = len(self._decoded())
+        for saved in range(count + 1):
+            original = self._replay(self._decoded()[:saved])
+            restored = self._replay(self._decoded())
+            StateMachine(restored).restore(StateMachine(original).snapshot())
+            found = self._difference(original, restored)
+            assert found is None, (
+                f"after {saved} commands the restored state differs from the original: {found}"
+            )
+            assert digest_of(restored) == digest_of(original), (
+                f"after {saved} commands the restored state has another digest, so members would "
+                "call it corrupt: check the types of its values, and what compared returns"
+            )
+            later = zip(self._decoded()[saved:], self._decoded()[saved:], strict=True)
+            for number, (one, other) in enumerate(later, saved):
+                expected = self._apply(original, one, number)
+                result = self._apply(restored, other, number)
+                assert result == expected, (
+                    f"{one!r} has the result {expected!r}, and {result!r} after a restore"
+                )
+
+    def test_a_snapshot_does_not_change_the_state(self) -> None:
+        state = self._replay(self._decoded())
+        before = self.encode(state)
+        first = StateMachine(state).snapshot()
+        assert self.encode(state) == before, "snapshot has changed the state"
+        assert StateMachine(state).snapshot() == first, "a second snapshot differs from the first"
+
+    # --- helpers ----------------------------------------------------------------------------------
+
+    @cached_property
+    def _commands(self) -> Sequence[Any]:
+        return self.commands()  # Only once, because each call draws new ids.
+
+    def _difference(self, one: State, other: State) -> str | None:
+        """Describe where two states differ. Equal sets may encode in different orders."""
+        if self.encode(one) == self.encode(other):
+            return None
+        if type(self).encode is not StateConformance.encode:
+            return "encode returns different bytes"
+        return difference(one, other, type(one).__name__)
+
+    def _types(self) -> tuple[Any, Any]:
+        """Return the annotated types of commands and results."""
+        state = self.make()
+        try:
+            StateMachine(state)
+        except InvalidState as error:
+            raise AssertionError(str(error)) from error
+        return types_of_apply(state)
+
+    def _decoded(self) -> list[Any]:
+        """Return new copies of the commands, as a member gets them from its log."""
+        command_type, _ = self._types()
+        machine = StateMachine(self.make())
+        commands = self._commands
+        assert commands, "commands() returned none"
+        try:
+            log = [machine.own.encode_command(command, for_timer=True) for command in commands]
+        except TypeError as error:
+            raise AssertionError(str(error)) from error
+        return [msgspec.msgpack.decode(data, type=command_type) for data in log]
+
+    def _replay(self, commands: Sequence[Any]) -> State:
+        """Return a new state after these commands."""
+        state = self.make()
+        for number, command in enumerate(commands):
+            self._apply(state, command, number)
+        return state
+
+    def _apply(self, state: State, command: Any, number: int) -> Outcome:
+        """Apply a command. An exception is a result too, and must be the same on every member."""
+        now, version = 1_800_000_000.0 + number, supported_version(state)
+        context = Context(self.sender(number), now, version, number, 1 + number * 1000)
+        try:
+            return "returned", apply_function(state)(command, context)
+        except Exception as error:  # noqa: BLE001 - the state may raise anything
+            return "raised", f"{type(error).__name__}: {error}"
+
+
+def check_state(make: Callable[[], Any], *commands: Any) -> None:
+    """Run all tests of ``StateConformance``: ``check_state(Items, Items.add("milk"))``.
+
+    :param make: the class of the State, or a function that returns a new one
+    :param commands: see ``StateConformance.commands``. Their sender is "me", or a timer
+    :raises AssertionError: a test has failed
+    """
+
+    class Suite(StateConformance):
+        def make(self) -> Any:
+            return make()
+
+        def commands(self) -> Sequence[Any]:
+            return commands
+
+    for name in vars(StateConformance):
+        if name.startswith("test_"):
+            getattr(Suite(), name)()

@@ -1,0 +1,142 @@
+"""Models: what a single copy of the data does, one operation after another."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from typing import Any, Generic, Protocol, TypeAlias, TypeVar
+
+import msgspec
+from msgspec import Struct
+
+from wraft.core import Context
+from wraft.core._state_machine.introspection import apply_function
+from wraft.core.interfaces import State
+from wraft.testing.linearizability._operations import UNKNOWN, Unknown
+
+S = TypeVar("S")
+Input_contra = TypeVar("Input_contra", contravariant=True)
+Output_contra = TypeVar("Output_contra", contravariant=True)
+Input = TypeVar("Input")
+Output = TypeVar("Output")
+
+
+class Model(Protocol[S, Input_contra, Output_contra]):
+    """A sequential specification. States must be hashable and immutable, and not None."""
+
+    @property
+    def initial(self) -> S:
+        """The state of a key before its first operation."""
+        ...
+
+    def step(self, state: S, wanted: Input_contra, output: Output_contra | Unknown, /) -> S | None:
+        """Return the state after an operation, or None if the operation cannot have this output.
+
+        :param output: ``UNKNOWN`` if the operation did not return, which allows any output
+        """
+        ...
+
+
+class SequentialModel(ABC, Generic[S, Input, Output]):
+    """A ``Model`` in which the state determines the output. Subclasses define ``apply``."""
+
+    @property
+    @abstractmethod
+    def initial(self) -> S:
+        """See ``Model``."""
+
+    @abstractmethod
+    def apply(self, state: S, wanted: Input, /) -> tuple[S, Output]:
+        """Return the state after an operation, and its output."""
+
+    def step(self, state: S, wanted: Input, output: Output | Unknown, /) -> S | None:
+        """See ``Model``."""
+        after, right = self.apply(state, wanted)
+        return after if output is UNKNOWN or output == right else None
+
+
+class Get(Struct, frozen=True, tag="get"):
+    """Read ``key``. Returns its value, or None."""
+
+    key: str
+
+
+class Put(Struct, frozen=True, tag="put"):
+    """Set ``key`` to ``value``."""
+
+    key: str
+    value: str
+
+
+class Delete(Struct, frozen=True, tag="delete"):
+    """Remove ``key`` if it exists."""
+
+    key: str
+
+
+class CompareAndSet(Struct, frozen=True, tag="cas"):
+    """Set ``key`` to ``value`` if it currently equals ``expected``, where None means absent."""
+
+    key: str
+    expected: str | None
+    value: str
+
+
+KeyValueInput: TypeAlias = Get | Put | Delete | CompareAndSet
+Value: TypeAlias = tuple[str, ...]
+
+
+class KeyValueModel(SequentialModel[Value, KeyValueInput, str | None]):
+    """Models one key of ``KeyValue``. Each operation returns the previous value.
+
+    The state is ``(value,)``, or ``()`` without a value.
+    """
+
+    @property
+    def initial(self) -> Value:
+        return ()
+
+    def apply(self, state: Value, wanted: KeyValueInput, /) -> tuple[Value, str | None]:
+        before = state[0] if state else None
+        if isinstance(wanted, Put):
+            return (wanted.value,), before
+        if isinstance(wanted, Delete):
+            return (), before
+        if isinstance(wanted, CompareAndSet) and before == wanted.expected:
+            return (wanted.value,), before
+        return state, before
+
+
+class CounterModel(SequentialModel[int, int, int]):
+    """A counter. The input is added to it, and the output is the sum. A read adds 0."""
+
+    def __init__(self, initial: int = 0) -> None:
+        self._initial = initial
+
+    @property
+    def initial(self) -> int:
+        return self._initial
+
+    def apply(self, state: int, wanted: int, /) -> tuple[int, int]:
+        return state + wanted, state + wanted
+
+
+class StateModel(SequentialModel[bytes, Input, Output]):
+    """Uses your own ``State`` as its specification, with a single key for all operations.
+
+    Every step decodes and encodes the state, so keep it small. Commands get an empty context.
+
+    :param make: returns a new state that msgspec can encode
+    """
+
+    def __init__(self, make: Callable[[], State]) -> None:
+        state: Any = make()
+        self._initial = msgspec.msgpack.encode(state)
+        self._decode: Callable[[bytes], Any] = msgspec.msgpack.Decoder(type(state)).decode
+
+    @property
+    def initial(self) -> bytes:
+        return self._initial
+
+    def apply(self, state: bytes, wanted: Input, /) -> tuple[bytes, Output]:
+        copy = self._decode(state)
+        output: Output = apply_function(copy)(wanted, Context())
+        return msgspec.msgpack.encode(copy), output

@@ -1,0 +1,352 @@
+"""The dialog "Invite": the link to copy, to scan or to share, and more windows in this browser.
+
+It also offers the two ways to keep the data available when all windows are closed: a new link
+of the kept kind, or a process.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import shlex
+from collections.abc import Iterable
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Final
+from urllib.parse import urlsplit
+
+from wraft.core import PROCESS, is_keeper
+from wraft.transport.common import Kind, cluster_name
+from wraft.transport.common.unstable.cluster_key import kind_of
+from wraft.transport.keeper import Unsupported, view_key_of
+from wraft.transport.keeper.unstable import Platform
+from wraft.web import html as h
+from wraft.web._shell.page.messages import KIND_NAMES, button, dialog, error_text, line
+from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
+from wraft.web._shell.saving import CHANGING_KIND
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+    from wraft.web._shell.document import Document
+    from wraft.web._shell.keeping import Keeping
+    from wraft.web._shell.new_link import NewLink
+    from wraft.web._shell.page.settings import Settings
+    from wraft.web._shell.screen import Facts
+
+_CHANGE_TO: Final = {
+    Kind.DEVICES: "Keep it only on our devices",
+    Kind.KEPT: "Store it on the server, encrypted",
+}
+
+_COPIED_TIME: Final = 1.5  # seconds
+
+_CODE_DELAY: Final = 0.05
+"""Seconds to let the browser draw the dialog before the slower work of making the QR code."""
+
+_MAX_TITLE: Final = 50
+"""Characters of a title in the dialog's heading."""
+
+_LOCAL: Final = re.compile(r"(.+\.)?localhost(:|$)|127\.|\[::1\]")
+"""Host names that resolve to the local machine."""
+
+_LOCAL_NAME: Final = re.compile(r"//[^/:]+\.localhost\b")
+"""Names that browsers resolve to this machine, but other programs do not."""
+
+
+class Invitation:
+    """The dialog, for the cluster with this key.
+
+    :param keeping: None for a devices-only cluster
+    :param platform: derives the view-only link; without it the dialog offers none
+    """
+
+    def __init__(
+        self,
+        document: Document,
+        key: str,
+        keeping: Keeping | None,
+        new_link: NewLink,
+        platform: Platform | None,
+    ) -> None:
+        self._document = document
+        self._noun = document.settings.noun
+        self._key = key
+        self._keeping = keeping
+        self._new_link = new_link
+        self._is_open = False
+        self._access = "edit"
+        self._urls = {"edit": own_link(document.address, key, document.settings.link).url}
+        self._codes: dict[str, str] = {}
+        """The QR code of each kind of link that the dialog has shown."""
+        self._copied = ""
+        if platform is not None:
+            document.spawn(self._offer_view_link(platform))
+
+    async def _offer_view_link(self, platform: Platform) -> None:
+        with suppress(Unsupported):  # An old browser still has the edit link.
+            view_key = await view_key_of(self._key, platform)
+            self._urls["view"] = own_link(self._document.address, str(view_key)).url
+            self._document.redraw()
+
+    def open(self) -> None:
+        self._is_open = True
+        if self._keeping is not None:
+            self._keeping.on_invite()
+        asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
+
+    def close(self) -> None:
+        self._is_open = False
+
+    def view(self, facts: Facts, *, is_owner: bool) -> h.Element:
+        content = self._is_open and self._content(facts, is_owner=is_owner)
+        return dialog("invite", content, self.close)
+
+    def _content(self, facts: Facts, *, is_owner: bool) -> h.Child:
+        status, error = facts.status, facts.connection_error
+        keeping, title = self._keeping, self._document.data_title
+        if len(title) > _MAX_TITLE:
+            title = f"{title[: _MAX_TITLE - 1].rstrip()}…"
+        heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
+        has_keepers = bool(self._document.settings.keepers)
+        is_cut_off = not (has_keepers or self._document.has_webrtc())  # No link would work.
+        is_busy = facts.is_changing_kind or not (keeping is None or keeping.is_ready)
+        is_ready = not (is_cut_off or is_busy or status.closed)
+        has_link = self._access == "edit" or bool(status.keepers)  # Viewers read from the keepers.
+        progress = "" if keeping is None else keeping.progress(status)
+        if facts.is_changing_kind:
+            progress = CHANGING_KIND.message
+        state = line("keeping-state", progress, "quiet", "status")
+        is_stored = is_ready and bool(status.keepers)
+        code = self._codes.get(self._access)
+        ways = (
+            has_link and self._link("" if status.keepers else error),
+            "view" in self._urls and self._access_choice(),
+            self._explain(status),
+            has_link
+            and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
+            self._access == "edit" and self._other_windows(),
+        )
+        kind = h.span(KIND_NAMES[kind_of(self._key)], data_testid="kind")
+        shows_kind = has_keepers and not facts.is_changing_kind
+        options = h.details(
+            h.summary("Options", shows_kind and (" · ", kind), data_testid="invite-options"),
+            is_stored and state,
+            is_owner and not (status.error or facts.replacement) and self._moves(facts),
+            is_ready and self._access == "edit" and self._process(status),
+            is_ready and self._owner_link(is_owner=is_owner),
+            key="options",
+        )
+        return (
+            h.h2(heading, id="raft-invite"),
+            is_cut_off and line("cut-off", error, "problem", "status"),
+            not is_stored and state,
+            h.div(ways, hidden=not is_ready),
+            options,
+            h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
+        )
+
+    def _moves(self, facts: Facts) -> h.Element:
+        """Offer a link of the other kind, and a new one of the same kind."""
+        other = Kind.DEVICES if kind_of(self._key) is Kind.KEPT else Kind.KEPT
+        change = partial(self._new_link.change_kind, other)
+        can_change = bool(self._document.settings.keepers) and not facts.is_changing_kind
+        return h.p(
+            can_change and button(_CHANGE_TO[other], "change-kind", change),
+            button("Make a new link…", "new-link", self._ask_for_new_link),
+            class_="actions",
+        )
+
+    def _ask_for_new_link(self) -> None:
+        self.close()
+        self._new_link.open_dialog()
+
+    def _access_choice(self) -> h.Element:
+        radio = partial(h.input, type="radio", name="link", on_change=self._choose)
+        labels = [
+            h.label(
+                radio(value=one, checked=one == self._access, data_testid=f"link-to-{one}"),
+                " Edit link" if one == "edit" else " View-only link",
+            )
+            for one in self._urls
+        ]
+        return h.div(labels, class_="kinds", role="radiogroup", aria_label="What the link allows")
+
+    def _explain(self, status: Status) -> h.Child:
+        """Say what the link allows, and when it works."""
+        noun = self._noun
+        if self._access == "view" and status.keepers:
+            return h.p(f"Anyone with this link can read the {noun} and its changes.")
+        if self._access == "view":
+            has_keepers = self._document.settings.keepers
+            how = f"This {noun} is not stored there." if has_keepers else "This site has none."
+            text = f"A view-only link needs a server that stores the {noun}. {how}"
+            return h.p(text, class_="together", data_testid="view-needs-keeper")
+        allows = h.p(f"Anyone with this link can read and change the {noun}.")
+        text = "Keep this page open: you must be there together."
+        together = h.p(text, class_="together", data_testid="together")
+        return allows, not (status.keepers or process_text(status, noun)) and together
+
+    def _link(self, error: str) -> h.Child:
+        url, can_share = self._urls[self._access], hasattr(self._document.window.navigator, "share")
+        is_local = _LOCAL.match(urlsplit(url).netloc) is not None
+        return (
+            h.div(
+                h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
+                self._copy_button("copy-link", url, "copy primary", autofocus=True),
+                can_share and button("Share…", "share", self._share, "primary"),
+                class_="copied link",
+            ),
+            is_local and h.p("It works only on this computer.", class_="quiet"),
+            line("invite-error", error, "problem", "status"),
+        )
+
+    def _process(self, status: Status) -> h.Child:
+        """Say how a process keeps the data, unless keepers do."""
+        noun, settings, quiet = self._noun, self._document.settings, partial(h.p, class_="quiet")
+        introducers = introducer_urls(settings.introducer, self._document.address)
+        relays = introducer_urls(settings.keepers, self._document.address)
+        command = keep_command(settings, self._key, introducers, relays)
+        if self._keeping is not None or not command:
+            return None
+        ask = "Ask the owner of this site for a token, and save it in the file "
+        summary = f"Keep this {noun} reachable when everybody leaves"
+        return h.details(
+            h.summary(summary, data_testid="always-there"),
+            line("process-here", process_text(status, noun), "", "status"),
+            quiet(
+                f"Others get this {noun} only while a device with a copy is here. Run this on a "
+                "computer that stays on, such as a home server:"
+            ),
+            settings.token_url and quiet(ask, h.code("token"), " there."),
+            h.div(
+                h.code(command, tabindex=0, data_testid="keep-command"),
+                self._copy_button("copy-command", command, "copy"),
+                class_="copied",
+            ),
+            quiet(
+                "It needs ", h.code("wraft"), " and this app. Ask the owner of this site for both."
+            ),
+            quiet(
+                f"One such computer keeps the {noun} even if every browser deletes its copy. "
+                "Changes then need that computer, and no other device. With three, one of them may "
+                "fail."
+            ),
+        )
+
+    def _owner_link(self, *, is_owner: bool) -> h.Child:
+        if not self._document.settings.entry:  # `join` cannot remove it from the address.
+            return None
+        if not is_owner:
+            return h.p(
+                "If you are an owner, open your owner link for more options.", class_="quiet"
+            )
+        url = owner_link(self._document.address, self._key)
+        return h.details(
+            h.summary("Your owner link", data_testid="for-owners"),
+            h.p(
+                "Keep it for your other devices, and do not send it to guests. Whoever opens it "
+                f"can change where the {self._noun} is stored, and make a new link.",
+                class_="quiet",
+            ),
+            h.div(
+                h.input(
+                    readonly=True, value=url, aria_label="Owner link", data_testid="owner-link"
+                ),
+                self._copy_button("copy-owner-link", url, "copy"),
+                class_="copied",
+            ),
+        )
+
+    def _other_windows(self) -> h.Child:
+        links = [
+            h.li(h.a(link.host, href=link.url, target="_blank", data_testid="member-link"))
+            for link in other_links(
+                self._document.address, self._document.settings.hosts, self._key
+            )
+        ]
+        return bool(links) and h.details(
+            h.summary("More windows in this browser", data_testid="other-windows"),
+            h.p(
+                "To try it out alone, open these links in new windows. Each one acts as another "
+                "device.",
+                class_="quiet",
+            ),
+            h.ul(links, class_="rows"),
+        )
+
+    def _copy_button(self, name: str, text: str, kind: str, **more: object) -> h.Element:
+        label = "Copied" if text == self._copied else "Copy"
+        return button(label, name, partial(self._copy, text), kind, **more)
+
+    def _choose(self, access: str) -> None:
+        self._access = access
+        self._make_code()
+
+    def _make_code(self) -> None:
+        import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
+
+        if self._access not in self._codes:
+            code = segno.make_qr(self._urls[self._access], error="m")
+            self._codes[self._access] = code.svg_data_uri(border=2, omitsize=True)
+            self._document.redraw()
+
+    async def _copy(self, text: str) -> None:
+        try:
+            await self._document.window.navigator.clipboard.writeText(text)
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            message = f"The browser refused to copy: {error_text(error)}."
+            self._document.messages.show(message, "note")
+            return
+        self._copied = text
+        self._document.redraw()
+        await asyncio.sleep(_COPIED_TIME)
+        self._copied = ""
+
+    async def _share(self) -> None:
+        """Open the device's share sheet. Cancelling it is not an error."""
+        document = self._document
+        link = document.js_object(title=document.title, url=self._urls[self._access])
+        with suppress(Exception):  # JsException exists only inside Pyodide.
+            await document.window.navigator.share(link)
+
+
+def keep_command(
+    settings: Settings, key: str, introducers: Iterable[str], keepers: Iterable[str] = ()
+) -> str:
+    """The command that runs a member with this data as a process; "" if none can run the app.
+
+    :param introducers: the URLs that this page uses
+    :param keepers: likewise. They relay if the process has no direct path to a device
+    """
+    if not settings.state:
+        return ""
+    resolvable = partial(_LOCAL_NAME.sub, "//localhost")
+    words = (
+        *("wraft", "run", "--state", settings.state),
+        *(word for url in introducers for word in ("--introducer", resolvable(url))),
+        *(word for url in keepers for word in ("--keeper", resolvable(url))),
+        *(("--introducer-token-file", "token") if settings.token_url else ()),
+        *("--data", f"{settings.name}-{cluster_name(key)[:6]}"),
+    )
+    # Other users of a machine can read a process's arguments, but not its environment.
+    return f"WRAFT_KEY={key} {shlex.join(words)}"
+
+
+def process_text(status: Status, noun: str) -> str:
+    """Say that processes are here, and whether they keep the data; "" if there is none.
+
+    A process that does not vote yet could not continue when the windows are closed.
+    """
+    members = {*status.voters, *status.learners} & {*status.connected}
+    found = [
+        one
+        for one in members
+        if not is_keeper(one) and status.peers.voter_priorities.get(one, 0) >= PROCESS
+    ]
+    if not found:
+        return ""
+    if not {*found}.intersection(status.voters):
+        return f"A computer that stays on is here. Wait a moment until it keeps this {noun}."
+    if len(found) == 1:
+        return f"A computer that stays on is here and keeps this {noun}."
+    return f"{len(found)} computers that stay on are here and keep this {noun}."

@@ -1,0 +1,315 @@
+"""The menu: the user's administrative choices, and details for developers."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from enum import Enum, auto
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+from wraft.core.unstable import describe_fault_tolerance, term_text
+from wraft.transport.common import Durability
+from wraft.web import html as h
+from wraft.web._shell.bar import Actions
+from wraft.web._shell.dialogs.members import (
+    MemberAction,
+    change_member,
+    member_list,
+    member_question,
+)
+from wraft.web._shell.dialogs.recovery import describe_offer, new_cluster_question
+from wraft.web._shell.lost_majority import MajorityWatch, needs_new_cluster
+from wraft.web._shell.page.messages import Question, button, size_text
+from wraft.web._shell.storage.storage_manager import StorageEstimate
+
+if TYPE_CHECKING:
+    from wraft.core import Node, Status
+    from wraft.transport.webrtc import IntroducerStatus
+    from wraft.transport.webrtc.browser import BrowserTransport
+    from wraft.web._shell.document import Document
+    from wraft.web.internals import Internals
+
+STORAGE_INTERVAL: Final = 30.0
+"""Seconds between two updates of the storage's free space."""
+
+_REJOIN: Final = Question(
+    "Delete this device's copy?",
+    (
+        "You get a new copy when another device is here. Your pending changes are sent then.",
+        "Anything only in this copy is lost permanently. You can save a file first, from the menu.",
+    ),
+    confirm="Delete and join",
+    cancel="Keep the copy",
+)
+
+
+def _switch_question(status: Status) -> Question:
+    """The dialog that explains how this device leaves its cluster for another with the same key."""
+    others = max((other.commit_index for other in status.peers.other_clusters.values()), default=0)
+    return Question(
+        "Switch to the other version?",
+        (
+            f"Saved changes: {status.commit_index} in this version, {others} in the other one.",
+            "This device keeps its version aside, and you can save that as a file.",
+            "First close the page on all other devices that have this device's version.",
+            "Afterwards, open them one at a time and switch there, too.",
+        ),
+        confirm="Switch",
+        cancel="Change nothing",
+    )
+
+
+class AfterStop(Enum):
+    """What to do after the member has stopped, before it starts again."""
+
+    FORCE_NEW_CLUSTER = auto()  # make it the only member, with the data that it has
+    REJOIN = auto()  # clear its data, and join as a new member
+
+
+class Menu:
+    """The panel of one running member.
+
+    :param restart: stops the member, performs the given action, and restarts it
+    :param local_space: measures `Facts.local_space`
+    :param with_names: replaces member ids in a string with people's names
+    :param keep_copy: saves this device's state as an old version, and returns whether it succeeded
+    :param on_removed: called when the user has removed a device
+    """
+
+    def __init__(
+        self,
+        document: Document,
+        node: Node[Any],
+        *,
+        restart: Callable[[AfterStop], None],
+        local_space: Callable[[], int | None],
+        with_names: Callable[[str], str],
+        keep_copy: Callable[[], bool],
+        on_removed: Callable[[], None],
+    ) -> None:
+        self.is_open = False
+        self.majority = MajorityWatch(node.admin.survey_logs)
+        self.actions: Actions = {
+            "rejoin": self.rejoin,
+            "copy-gone": self._ask_to_force,
+            "switch-version": self._ask_to_switch,
+            "stuck-options": self._show_offer,
+            "new-cluster-options": self._show_offer,
+        }
+        self._document = document
+        self._node = node
+        self._restart = restart
+        self._measure_local_space = local_space
+        self._with_names = with_names
+        self._keep_copy = keep_copy
+        self._on_removed = on_removed
+        self._in_flight: MemberAction | None = None
+        self._next_storage_check = 0.0
+        self.local_space: int | None = None
+        self._offer_requests = 0
+        """How often the user has asked to see the current offer of a new cluster."""
+
+    def poll(self, status: Status, *, would_fork: bool = False) -> None:
+        """Poll for changes that raise no event. Call this every second while the page is shown.
+
+        :param would_fork: see `MajorityWatch.update`
+        """
+        now, offered = time.monotonic(), self.majority.offers
+        self.majority.update(status, now, would_fork=would_fork)
+        if not self.majority.offers:
+            self._offer_requests = 0
+        if self.is_open or offered != self.majority.offers:
+            self._document.redraw()
+        if now >= self._next_storage_check:
+            self._next_storage_check = now + STORAGE_INTERVAL
+            self._document.spawn(self._check_storage())
+
+    async def _check_storage(self) -> None:
+        await self._document.storage_manager.refresh()
+        self.local_space = self._measure_local_space()
+        self._document.redraw()
+
+    # --- views ----------------------------------------------------------------------------------
+
+    def toggle(self) -> h.Element:
+        """Return the button that opens and closes the panel."""
+
+        def toggle() -> None:
+            self.is_open = not self.is_open
+
+        more = {"aria_expanded": self.is_open, "aria_controls": "raft-panel"}
+        return button("Menu", "panel-toggle", toggle, "plain menu", **more)
+
+    def view(self, status: Status, entries: h.Child, facts: Iterable[Row]) -> h.Element:
+        """Return the panel.
+
+        :param entries: the menu's links and buttons
+        :param facts: see `status_rows`
+        """
+        document, estimate = self._document, self._document.storage_manager.estimate
+        keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
+        members = member_list(status, self._with_names, self._in_flight, self._ask_to_change)
+        rows = h.dl(
+            (h.dt(label), h.dd(str(value), data_testid=name))
+            for name, label, value in (*facts, *_storage_rows(estimate))
+        )
+        return h.div(
+            self.majority.offers and self._offer(status),
+            h.div(entries, estimate.persisted is False and keep, class_="entries"),
+            h.details(
+                h.summary("For developers", data_testid="developers"),
+                h.div(h.div(members), h.div(h.h2("Raft and storage"), rows), class_="columns"),
+            ),
+            id="raft-panel",
+            class_="panel",
+            role="region",
+            aria_label="Menu",
+            tabindex=0,
+            hidden=not self.is_open,
+        )
+
+    def _offer(self, status: Status) -> h.Element:
+        is_stuck, is_requested = status.state.stuck_entry > 0, self._offer_requests > 0
+        title = "If a change blocks all others" if is_stuck else "If the others never return"
+        force = button(
+            "Continue with this device's copy", "force-new-cluster", self._ask_to_force, "danger"
+        )
+        return h.details(
+            h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
+            describe_offer(status, self._with_names),
+            h.p(force, class_="buttons"),
+            class_="decision",
+            open=is_requested,
+            key=self._offer_requests,  # Each request reopens it, even if the user closed it.
+        )
+
+    # --- decisions ------------------------------------------------------------------------------
+
+    def _show_offer(self) -> None:
+        """Open the panel at the offer of a new cluster."""
+        self.is_open = True
+        self._offer_requests += 1
+
+    def rejoin(self) -> None:
+        """Join as a new member, asking first if this device's copy cannot be preserved."""
+        if self._keep_copy():
+            self._restart(AfterStop.REJOIN)
+        else:
+            self._ask(_REJOIN, partial(self._restart, AfterStop.REJOIN))
+
+    def _ask(self, question: Question, on_confirm: Callable[[], object]) -> None:
+        lines = [self._with_names(line) for line in question.lines]
+        title = self._with_names(question.title)
+        self._document.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+
+    def _ask_to_switch(self) -> None:
+        self._ask(_switch_question(self._node.status()), self.rejoin)
+
+    def _ask_to_force(self) -> None:
+        """Ask whether to force a new cluster with this device's data."""
+        self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
+
+    def _force_new_cluster(self) -> None:
+        status = self._node.status()
+        if needs_new_cluster(status):
+            self._restart(AfterStop.FORCE_NEW_CLUSTER)
+        elif status.error is not None:  # the status line says why
+            self._note("This device has stopped: nothing was changed.")
+        else:
+            self._note("Enough devices are back: nothing was changed.")
+
+    def _ask_to_change(self, action: MemberAction) -> None:
+        if self._in_flight is not None:
+            self._note("Another change is in progress. Try again in a moment.")
+            return
+        question = member_question(action, self._node.status())
+        self._ask(question, lambda: self._document.spawn(self._change_member(action)))
+
+    async def _change_member(self, action: MemberAction) -> None:
+        if action.member in self._node.status().connected:
+            self._note(f"{action.member} is back: nothing was changed.")
+        elif self._in_flight is None:
+            self._in_flight = action
+            self._document.redraw()
+            message = await change_member(self._node.admin, action)
+            self._in_flight = None
+            self._document.redraw()
+            if message.kind == "note":
+                self._note(message.text)
+                self._on_removed()
+            else:
+                self._document.messages.show(self._with_names(message.text))
+
+    def _note(self, text: str) -> None:
+        self._document.messages.show_briefly(self._with_names(text))
+
+
+# --- the facts, in Raft's own words ---------------------------------------------------------------
+
+
+_INTRODUCER: Final = {
+    "connecting": "connecting",
+    "joined": "connected",
+    "lost": "offline (only newcomers need it)",
+    "refused": "refuses this device",
+}
+"""The texts for the states of `wraft.transport.webrtc.IntroducerState`."""
+
+_DURABILITY: Final = {
+    Durability.DISK: "on disk: a browser crash loses nothing",
+    Durability.BROWSER: "in the browser: a crash loses the last seconds",
+}
+
+
+_PERSISTED: Final = {
+    True: "only by you: the browser promised to keep it",
+    False: "by the browser, when its disk is full",
+    None: "this browser does not say",
+}
+
+Row = tuple[str, str, object]
+"""A `data-testid`, a label and a value."""
+
+
+def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
+    """Yield the details for developers."""
+    used, quota = size_text(internals.storage_used), internals.storage_quota
+    yield "fault-tolerance", "Cluster", describe_fault_tolerance(status).message
+    yield "node-id", "This member", status.node_id
+    yield "role", "Role", str(status.role).replace("_", "-")
+    yield "leader", "Leader", status.leader or "none"
+    yield "term", "Term", term_text(status.term)
+    yield "voted-for", "Voted for", status.voted_for or "none"
+    yield "last-log-index", "Last log entry", status.log.last_index
+    yield "last-log-term", "Term of that entry", term_text(status.log.last_term)
+    yield "durable-index", "Stored up to", status.log.durable_index
+    yield "commit-index", "Committed up to", status.commit_index
+    yield "applied-index", "Applied up to", status.applied_index
+    yield "snapshot-index", "Compacted up to", status.log.snapshot_index
+    yield "durability", "Stored", _DURABILITY[Durability(internals.durability)]
+    yield "storage-used", "Storage used", f"{used} of {size_text(quota)}" if quota else used
+    yield from _introducer_rows(str(transport.introducer_state), transport.introducers)
+
+
+def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iterator[Row]:
+    """Say whether this member can find others. If it has several introducers, also list them."""
+    text = _INTRODUCER.get(best, best)
+    if len(introducers) < 2:
+        error = introducers[0].error if introducers and best == "refused" else None
+        yield "introducer-state", "Introducer", f"{text}: {error}" if error else text
+        return
+    yield "introducer-state", "Introducer", f"{text} (one is enough)" if best == "joined" else text
+    for number, one in enumerate(introducers, 1):
+        address = one.address.partition("://")[2]
+        state = "cannot be reached" if one.state == "lost" else _INTRODUCER[one.state]
+        reason = f": {one.error}" if one.state == "refused" else ""
+        yield f"introducer-{number}", f"Introducer {number}", f"{address}: {state}{reason}"
+
+
+def _storage_rows(estimate: StorageEstimate) -> Iterator[Row]:
+    usage = "this browser does not say"
+    if estimate.usage is not None and estimate.quota is not None:
+        usage = f"{size_text(estimate.usage)} of {size_text(estimate.quota)}"
+    yield "site-storage", "All data of this site", usage
+    yield "promise", "May be cleared", _PERSISTED[estimate.persisted]

@@ -1,0 +1,272 @@
+"""The identity of this browser's user, who may have several devices and may be an owner.
+
+A browser has one `Profile`, which it uses when entering new clusters. A cluster's metadata, which
+keepers store encrypted, lists its creator and the people who have chosen a name. A new device
+adopts the entry that its user picks. Nothing is verified, because members trust each other.
+"""
+
+from __future__ import annotations
+
+import secrets
+import unicodedata
+from binascii import crc32
+from collections.abc import Iterable, Mapping
+from itertools import pairwise
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from wraft.transport.common import JsonDecoder
+from wraft.web._shell.storage.cluster_store import IDENTITY
+from wraft.web._shell.storage.people import PERSON, Listing, people_in
+
+if TYPE_CHECKING:
+    from wraft.storage.localstorage import Area
+    from wraft.web._shell.storage.cluster_store import ClusterStore
+
+MAX_LISTED: Final = 200
+"""The maximum number of people listed. Every membership change repeats the whole list."""
+
+MAX_NAME: Final = 24
+"""The maximum length of a name, in characters."""
+
+COLOURS: Final = {
+    "Red": "#d13b48",
+    "Orange": "#bb551b",
+    "Ochre": "#926d10",
+    "Green": "#2c8349",
+    "Teal": "#208080",
+    "Blue": "#2a74c8",
+    "Violet": "#855ec9",
+    "Pink": "#c63c8d",
+}
+"""Each has a contrast ratio of 4.7 against white text, and 3.2 against a dark page."""
+
+_KEY: Final = "raft-person"
+_JOINER: Final = "\u200d"  # within emojis
+
+# For people who have not chosen a name: 840 friendly ones, like "Quiet Otter".
+_ADJECTIVES: Final = """
+Brave Bright Calm Cheerful Clever Cosy Curious Daring Eager Gentle Happy Honest Jolly Kind Lively
+Lucky Merry Mighty Nimble Patient Proud Quick Quiet Sunny Swift Tidy Wise Witty
+"""
+_ANIMALS: Final = """
+Badger Bear Beaver Crane Deer Dolphin Falcon Finch Fox Hare Hedgehog Heron Kestrel Koala Lark Lynx
+Mole Otter Owl Panda Penguin Puffin Robin Seal Sparrow Squirrel Swan Turtle Whale Wren
+"""
+
+
+class Profile(msgspec.Struct, frozen=True):
+    """How a person appears. `colour` is an index of `COLOURS`."""
+
+    name: str
+    colour: int
+    chosen: bool = False  # chosen by the person rather than generated
+    id: str = ""
+
+
+def css_colour(colour: int) -> str:
+    """Return one of `COLOURS` by its index. A newer version may have more."""
+    return list(COLOURS.values())[colour % len(COLOURS)]
+
+
+def clean_name(text: str) -> str:
+    """Reduce a string to one line of at most `MAX_NAME` characters, none of them invisible.
+
+    Some invisible characters would reverse the direction of the surrounding text.
+    """
+    visible = (
+        " " if each.isspace() else each
+        for each in text[: 10 * MAX_NAME]
+        if each.isspace() or each == _JOINER or unicodedata.category(each)[0] != "C"
+    )
+    return " ".join("".join(visible).split())[:MAX_NAME].strip(f" {_JOINER}")
+
+
+def initials(name: str) -> str:
+    """Return one or two letters for a name: "QO" for "Quiet Otter"."""
+    words = name.split()
+    return "".join(map(_first_grapheme, words[:1] + words[1:][-1:])).upper()
+
+
+def _first_grapheme(word: str) -> str:
+    """Return a letter with its accents, or a whole emoji. A flag is two regional indicators."""
+    end = 2 if "\U0001f1e6" <= word[0] <= "\U0001f1ff" else 1
+    for before, each in pairwise(word[end - 1 :]):
+        is_skin_tone = "\U0001f3fb" <= each <= "\U0001f3ff"
+        if not (is_skin_tone or _JOINER in (before, each) or unicodedata.category(each)[0] == "M"):
+            break
+        end += 1
+    return word[:end]
+
+
+def _made_up_name(person: str) -> str:
+    """The result is derived from the id, so every device computes the same one."""
+    adjectives, animals = _ADJECTIVES.split(), _ANIMALS.split()
+    number, adjective = divmod(crc32(person.encode()), len(adjectives))
+    return f"{adjectives[adjective]} {animals[number % len(animals)]}"
+
+
+def new_profile() -> Profile:
+    """Generate a random profile."""
+    person = PERSON + secrets.token_hex(8)
+    return Profile(_made_up_name(person), secrets.randbelow(len(COLOURS)), id=person)
+
+
+def load_profile(area: Area) -> Profile:
+    """Return this browser's profile, generating and saving one if necessary."""
+    stored = area.getItem(_KEY)
+    if isinstance(stored, str):
+        try:
+            profile = JsonDecoder(Profile).decode(stored)
+        except msgspec.DecodeError:
+            pass
+        else:
+            if (name := clean_name(profile.name)) and profile.id:
+                return replace(profile, name=name, colour=profile.colour % len(COLOURS))
+    profile = new_profile()
+    save_profile(area, profile)
+    return profile
+
+
+def save_profile(area: Area, profile: Profile) -> None:
+    """Remember a profile. If the browser refuses, it lasts until the page is closed."""
+    try:
+        area.setItem(_KEY, msgspec.json.encode(profile).decode())
+    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide; the name is no loss
+        return
+
+
+# --- the people of one cluster --------------------------------------------------------------------
+
+
+class Directory:
+    """The people that a cluster's metadata lists."""
+
+    def __init__(self) -> None:
+        self.profiles: dict[str, Profile] = {}
+        self.owners: set[str] = set()
+        self.metadata: Mapping[str, bytes] = {}
+        """The entries from which these are decoded."""
+
+    def update(self, metadata: Mapping[str, bytes]) -> None:
+        entries = {key: value for key, value in metadata.items() if key.startswith(PERSON)}
+        if entries == self.metadata:
+            return
+        self.metadata, self.profiles, self.owners = entries, {}, set()
+        for person, entry in people_in(entries).items():
+            name = clean_name(entry.name or _made_up_name(person)) or "?"
+            colour = entry.colour % len(COLOURS)
+            self.profiles[person] = Profile(name, colour, chosen=bool(entry.name), id=person)
+            if entry.is_owner:
+                self.owners.add(person)
+
+    def name_of(self, person: str, default: str = "") -> str:
+        """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
+        if person in self.profiles and self.profiles[person].chosen:
+            return self.profiles[person].name
+        return default or (_made_up_name(person) if person.startswith(PERSON) else "Somebody")
+
+
+class _Notes(msgspec.Struct):
+    """What this browser stores about its user in one cluster."""
+
+    person: str = ""  # It stays when the browser's profile becomes that of another person.
+    is_owner: bool = False
+    has_arrived: bool = False  # "Who are you?" was answered, or was unnecessary.
+    is_renamed: bool = False  # The browser's profile is newer than the cluster's entry.
+
+
+def make_owner(store: ClusterStore) -> None:
+    """Make this browser's user an owner of a cluster. Call it before its member starts."""
+    store.save(IDENTITY, replace(store.load(IDENTITY, _Notes), is_owner=True))
+
+
+class Identity:
+    """This browser's user in one cluster.
+
+    :param is_creator: the user has just created the cluster, and is therefore its owner
+    """
+
+    def __init__(self, store: ClusterStore, *, is_creator: bool = False) -> None:
+        self.directory = Directory()
+        self._store = store
+        self._own = load_profile(store.area)
+        self._notes = store.load(IDENTITY, _Notes)
+        self._note(
+            person=self._notes.person or self._own.id, is_owner=self._notes.is_owner or is_creator
+        )
+
+    @property
+    def profile(self) -> Profile:
+        """The person. A name that is another person's here does not count as chosen."""
+        person, own, listed = self._notes.person, self._own, self.directory.profiles
+        if self._notes.is_renamed:
+            return replace(own, id=person)
+        if person in listed and listed[person].chosen:
+            return listed[person]
+        if own.chosen and all(one.name != own.name for one in listed.values()):
+            return replace(own, id=person)
+        return Profile(_made_up_name(person), own.colour, id=person)
+
+    @property
+    def is_owner(self) -> bool:
+        """Whether they made the cluster or opened its owner link, on any of their devices."""
+        return self._notes.is_owner or self._notes.person in self.directory.owners
+
+    @property
+    def has_arrived(self) -> bool:
+        """Whether `arrive` was called, now or on an earlier visit."""
+        return self._notes.has_arrived
+
+    def arrive(self) -> None:
+        """Remember that this browser need not ask who its user is."""
+        self._note(has_arrived=True)
+
+    def candidates(self) -> list[Profile]:
+        """Return the other listed people by name, unless the user has a name here."""
+        listed = () if self.profile.chosen else self.directory.profiles.values()
+        others = (one for one in listed if one.id != self._notes.person)
+        return sorted(others, key=lambda one: (one.chosen, one.name.casefold()))
+
+    def rename(self, name: str, colour: int) -> None:
+        """Change the name and the colour."""
+        self._set_own(replace(self._own, name=name, colour=colour, chosen=True))
+        self._note(is_renamed=True)
+
+    def become(self, profile: Profile) -> None:
+        """Continue as a listed person, or as a `new_profile`, who is not an owner."""
+        self._set_own(profile)
+        self._note(
+            person=profile.id, is_owner=self._notes.is_owner and profile.chosen, is_renamed=False
+        )
+
+    def inherit(self, earlier: Iterable[ClusterStore]) -> None:
+        """On arrival, be the same person as under the latest of these earlier links."""
+        for store in () if self.has_arrived else earlier:
+            if (old := store.load(IDENTITY, _Notes)).person:
+                self._note(**asdict(old) | {"is_owner": old.is_owner or self._notes.is_owner})
+                return
+
+    def unpublished(self) -> dict[str, bytes]:
+        """Return the metadata that the cluster lacks about this person."""
+        profile, listed = self.profile, self.directory.metadata
+        name = profile.name if profile.chosen else ""
+        is_needed = profile.chosen or (self.is_owner and not self.directory.owners)
+        entry = msgspec.json.encode(Listing(name, profile.colour, self.is_owner))
+        if listed.get(profile.id) == entry:
+            self._note(is_renamed=False)  # From now on, follow their other devices.
+        elif is_needed and (profile.id in listed or len(listed) < MAX_LISTED):
+            return {profile.id: entry}
+        return {}
+
+    def _set_own(self, profile: Profile) -> None:
+        self._own = profile
+        save_profile(self._store.area, profile)
+
+    def _note(self, **changes: object) -> None:
+        """If the browser has no space, the notes last until the page is closed."""
+        if (notes := replace(self._notes, **changes)) != self._notes:
+            self._notes = notes
+            self._store.save(IDENTITY, notes)

@@ -1,0 +1,249 @@
+"""Runs the member of a cluster in this window, from its journal to the app."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import secrets
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+from wraft.core import Config, Node, name_of
+from wraft.core.errors import StorageFailed, StorageInUse
+from wraft.storage.localstorage import LocalStorage
+from wraft.transport.common import CombinedTransport, Kind, new_member_id
+from wraft.web._shell.copies import Copies
+from wraft.web._shell.identity import Identity
+from wraft.web._shell.network import Network
+from wraft.web._shell.session import Session
+from wraft.web._shell.storage.cluster_store import PendingChangeStore
+from wraft.web._shell.window_member import WindowMember
+from wraft.web.internals import Internals
+
+if TYPE_CHECKING:
+    from wraft.transport.keeper import KeeperTransport
+    from wraft.transport.keeper.unstable import Platform
+    from wraft.transport.webrtc.browser import BrowserTransport
+    from wraft.web._shell.document import Document
+    from wraft.web._shell.storage.cluster_store import ClusterStore
+    from wraft.web.app import Page
+
+_WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
+_NO_SPACE: Final = (
+    "This browser has no space for your latest changes. Only this tab has them: do not close it "
+    "until they are saved."
+)
+
+
+class MemberRunner:
+    """One member and its app.
+
+    :param page: the app
+    :param store: the cluster's data in this browser
+    :param route: the route in the URL's fragment
+    :param connect: makes the `BrowserTransport`
+    :param connect_keepers: makes the transport to the site's keepers, if it has any
+    :param platform: derives the view-only link; without it there is none
+    """
+
+    def __init__(
+        self,
+        document: Document,
+        page: Page,
+        store: ClusterStore,
+        route: str,
+        *,
+        connect: Callable[..., BrowserTransport],
+        connect_keepers: Callable[..., KeeperTransport],
+        platform: Platform | None = None,
+    ) -> None:
+        self.route = route
+        self.store = store
+        self.session: Session | None = None
+        """Exists while the member runs."""
+        self._document = document
+        self._page = page
+        self._connect = partial(Network, document, store.key, connect, connect_keepers)
+        self._platform = platform if getattr(page, "viewable", False) else None
+        self._copies = Copies(document, store, page.make_state)
+        self._storage_loss: Exception | None = None
+        self._on_close: list[Callable[[], object]] = []
+        self._stop = asyncio.Event()
+        self._after_stop: Callable[[], Awaitable[None]] | None = None
+
+    async def run(self, *, bootstrap: bool, entered: Callable[[], None]) -> bool:
+        """Run the member until the page is closed or the user stops it.
+
+        The caller must hold the cluster's lock. Raises any error that prevents the member from
+        starting, or the user's decision from being carried out.
+
+        :param entered: called when the member has started
+        :returns: whether to restart a member immediately, with `ClusterStore.newest_key`
+        """
+        store = self.store
+        await store.recover()
+        self._copies.draw()  # also if the member cannot start
+        member = identify_member(self._document.window, await store.find_member())
+        session = await self._assemble(member, bootstrap=bootstrap)
+        async with session.node as node:
+            if bootstrap and not node.status().voters:  # It has waited for this cluster before.
+                node.admin.bootstrap()
+            entered()
+            self.session, session.room.route = session, self.route  # It may have changed meanwhile.
+            self._stop_if_storage_lost()
+            session.open(is_new=bootstrap)
+            try:
+                await self._stop.wait()
+            finally:
+                session.close()
+                self.session = None
+        if self._after_stop is not None:
+            await self._after_stop()
+        return self._after_stop is not None
+
+    async def _assemble(self, member: str, *, bootstrap: bool) -> Session:
+        """Make the node, and the parts below and above it."""
+        document, page, store = self._document, self._page, self.store
+        priority = await voter_priority(document.window)
+        network = self._connect()
+        transport, keepers = network.direct, network.keepers
+        storage = store.open(member, on_lost=self._on_storage_lost)
+        parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
+        self._on_close = [one.leave for one in parts]
+        if isinstance(storage, LocalStorage):
+            self._on_close.append(storage.stop)  # last, so that its mark is behind all records
+        node: Node[Any] = Node(
+            page.make_state(),
+            node_id=member,
+            storage=storage,
+            transport=parts[0] if len(parts) == 1 else CombinedTransport(*parts),
+            # All windows may share one busy machine, and each message costs half a millisecond, so
+            # non-urgent messages are delayed, by less than the interval between redraws.
+            config=Config(
+                target_size=document.settings.target_size,
+                voter_priority=priority,
+                thrifty_delay=0.025,
+                # A window that opens alone shows the entries up to its stored commit index. It may
+                # be killed, and a browser may drop what a page writes to disk while it closes.
+                # Only that index protects an entry from a keeper that was rolled back.
+                commit_save_delay=0 if store.kind is Kind.KEPT else 0.1,
+            ),
+            bootstrap=bootstrap,
+            queue=PendingChangeStore(
+                store, document.window.sessionStorage, self._on_fragile_changes
+            ),
+            keep_corrupt=lambda _: self._copies.keep_corrupt(node.contents),
+            checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
+        )
+        internals = Internals(
+            node,
+            transport=transport,
+            keepers=keepers,
+            storage=storage,
+            durability=store.durability,
+            stop=self.stop,
+        )
+        room = WindowMember(
+            document,
+            node,
+            store,
+            self.route,
+            internals,
+            identity=Identity(store, is_creator=bootstrap),
+            keeps_refused=getattr(page, "keeps_refused", False),
+        )
+        return Session(
+            document,
+            page,
+            node,
+            room,
+            network,
+            copies=self._copies,
+            restart=self._restart_after,
+            platform=self._platform,
+        )
+
+    # --- called by the shell --------------------------------------------------------------------
+
+    def on_page_close(self) -> None:
+        """The page is being closed: tell the other members immediately."""
+        if self.session is not None:
+            self.session.room.presence.people.leave()
+            self.session.node.admin.step_down()
+        for step in self._on_close:
+            step()
+
+    def abandon(self) -> None:
+        """Another tab runs the member now: send and store nothing more."""
+        for step in self._on_close:
+            step()
+        if self.session is not None:
+            self.session.node.halt(StorageInUse("another tab has taken over"))
+
+    def stop(self) -> None:
+        """Stop the member cleanly, so that `run` returns."""
+        self._stop.set()
+
+    def set_route(self, route: str) -> None:
+        """The route in the URL has changed."""
+        self.route = route
+        if self.session is not None:
+            self.session.room.route = route
+            self._document.refresh_app()
+
+    # --- called by the member and its parts -----------------------------------------------------
+
+    def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
+        self._document.messages.dismiss(_NO_SPACE)
+        if exist:
+            self._document.messages.show(_NO_SPACE)
+
+    def _on_storage_lost(self, error: Exception) -> None:
+        """The browser deleted the journal. The member's promises are gone, so it must stop."""
+        self._storage_loss = error
+        self._stop_if_storage_lost()
+
+    def _stop_if_storage_lost(self) -> None:
+        if self._storage_loss is not None and self.session is not None:
+            self.session.node.halt(StorageFailed(str(self._storage_loss)))
+
+    def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:
+        self._after_stop = self._after_stop or work  # The first decision counts.
+        self._stop.set()
+
+
+def identify_member(window: Any, stored: str | None) -> str:
+    """Return the id of this window's member: the stored one, or a new one with the window's name.
+
+    The browser keeps `window.name` until the window is closed, even if it deletes the storage. A
+    member that rejoins therefore has the lost one's name and replaces it (`core.types.name_of`).
+
+    The window can also navigate to another origin, which has its own storage. The first origin's
+    member is not lost in that case, so its name does not apply there. If another page has named
+    the window, the id has no name.
+    """
+    known = _WINDOW_NAME.fullmatch(str(window.name))
+    if window.name and known is None:
+        return stored or new_member_id()
+    origin = str(window.origin)
+    name = known[2] if known and known[1] == origin else secrets.token_hex(4)
+    member = stored or new_member_id(name)
+    if name := name_of(member):
+        window.name = f"raft-member {origin} {name}"
+    return member
+
+
+async def voter_priority(window: Any) -> int:
+    """Return `wraft.core.Config.voter_priority`: 1, or 0 for a phone on battery.
+
+    A phone's browser stops the page as soon as another app is open. A browser that does not say
+    whether the phone is being charged counts as on battery.
+    """
+    navigator = window.navigator
+    if "Mobi" not in str(navigator.userAgent):  # as MDN recommends, in "Browser detection"
+        return 1
+    try:
+        return 1 if (await navigator.getBattery()).charging else 0
+    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+        return 0

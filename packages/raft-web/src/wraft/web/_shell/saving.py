@@ -1,0 +1,175 @@
+"""The status bar's text: where the data is saved, what is wrong, and what the user can do.
+
+A message claims only what this device knows. For example, a device cannot know who else has a copy,
+or who has the page open without a connection. To fit on a phone, a text has at most 28 characters.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import chain
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from wraft.core import PROCESS, is_keeper
+from wraft.core.errors import Removed
+from wraft.core.unstable import Level
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+
+
+_WORDS: Final = ("no", "one", "two", "three", "four")
+
+
+class Saving(NamedTuple):
+    """What the bar says, and how serious it is. A phone shows `advice` below `message`."""
+
+    level: Level
+    message: str
+    advice: str = ""
+
+    @property
+    def text(self) -> str:
+        return f"{self.message} {self.advice}".strip()
+
+
+_WAIT: Final = "Changes wait here."
+_MAY_CLOSE: Final = "You can close this page."
+
+CHANGING_KIND: Final = Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open.")
+
+
+class _Reach:
+    """Whom this device reaches."""
+
+    def __init__(self, status: Status) -> None:
+        here = {status.node_id, *status.connected} - {*status.peers.other_clusters}
+        electorates = [
+            {*status.voters},
+            *([{*status.configuration.outgoing}] if status.configuration.outgoing else []),
+        ]
+        voters, priorities = (
+            {*status.voters, *status.configuration.outgoing},
+            status.peers.voter_priorities,
+        )
+        servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
+        behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
+        joining = {
+            peer
+            for peer, progress in status.peers.progress.items()
+            if progress.match_index < status.configuration.index
+        }
+        self.members = {*voters, *status.learners}
+        self.majority = max(len(one) // 2 + 1 for one in electorates)
+        self.missing = max(len(one) // 2 + 1 - len(one & here) for one in electorates)
+        """How many more voters this device would have to reach for a majority."""
+        self.is_alone = all(map(is_keeper, status.connected))
+        """No other device is connected. A keeper may be."""
+        self.on_servers = bool(voters) and voters == servers
+        """All voters are processes or keepers."""
+        self.lacks_servers = any(
+            one <= servers and 2 * len(one & here) <= len(one) for one in electorates if one
+        )
+        """The old or the new voters are such servers, and no majority of them is connected."""
+        self.voters = len(voters & here - behind)
+        """The connected voters that keep up, with this device if it is one."""
+        self.copies = sum(not is_keeper(one) for one in self.members & here - joining)
+        """The connected devices that have got the data, with this one."""
+
+
+def describe_saving(
+    status: Status,
+    *,
+    is_borrowed: bool = False,
+    is_refused: bool = False,
+    is_slow: bool = False,
+    is_closed: bool = False,
+) -> Saving:
+    """Return the first message that applies. `screen.decide` derives the flags from its facts."""
+    reach = _Reach(status)
+    messages = chain(
+        _halted(status, is_closed=is_closed, is_borrowed=is_borrowed, is_refused=is_refused),
+        _waiting(status, reach),
+        _impaired(status, reach, is_slow=is_slow),
+        _saved(status, reach),
+    )
+    return next(messages)
+
+
+def _halted(
+    status: Status, *, is_closed: bool, is_borrowed: bool, is_refused: bool
+) -> Iterator[Saving]:
+    if is_closed:
+        yield Saving(Level.HALTED, "This link was replaced.", "It gets no more changes.")
+    if status.recovery.removed_by_recovery:
+        yield Saving(Level.HALTED, "Restored on another device.", "This copy gets no changes.")
+    if status.stopped_by(Removed):
+        yield Saving(Level.HALTED, "This device was removed.", "It gets no more changes.")
+    if status.error is not None:
+        yield Saving(Level.HALTED, "This device has stopped.", "It saves no more changes.")
+    if status.comparison.replay_differs:
+        yield Saving(Level.HALTED, "What you see may be wrong.", "The app has an error.")
+    if status.state.error is not None:
+        yield Saving(Level.HALTED, "This page is out of date.", _WAIT)
+    if is_borrowed:
+        yield Saving(Level.FRAGILE, "Possibly not the newest.", _WAIT)
+    if is_refused:
+        yield Saving(Level.HALTED, _WAIT, "The server does not save.")
+
+
+def _waiting(status: Status, reach: _Reach) -> Iterator[Saving]:
+    if reach.missing > 0 and status.leader not in status.connected:
+        if reach.lacks_servers and reach.majority == 1:
+            yield Saving(Level.HALTED, _WAIT, "The server is not connected.")
+        if reach.lacks_servers:
+            yield Saving(Level.HALTED, _WAIT, "Too few servers answer.")
+        if reach.is_alone:  # This is common with a list of few people, so it is no alarm.
+            yield Saving(Level.FRAGILE, _WAIT, "Nobody else is connected.")
+        devices = "A device" if reach.missing == 1 else f"{reach.missing} devices"
+        yield Saving(Level.HALTED, _WAIT, f"{devices} must come back.")
+    if status.leader is None:
+        if status.recovery.recovering_members:
+            yield Saving(Level.HALTED, "Changes may be missing.", "Open the other devices.")
+        if status.voters and {*status.voters} <= {*status.state.outdated_members}:
+            yield Saving(Level.HALTED, _WAIT, "The others need an update.")
+        yield Saving(Level.FRAGILE, "Connecting…")
+
+
+def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Saving]:
+    if status.node_id in status.comparison.corrupt_members:
+        yield Saving(Level.HALTED, "This device has other data.", "The app has an error.")
+    if status.comparison.mismatch is not None:  # Its cause remains, so this stays until a reload.
+        yield Saving(Level.FRAGILE, "Devices had different data.", "The app has an error.")
+    if status.recovering or status.node_id not in reach.members:
+        yield Saving(Level.FRAGILE, "Getting the newest changes…")
+    if is_slow:  # A frozen voter still counts as connected.
+        yield Saving(Level.FRAGILE, "Saving…", "Keep this page open.")
+    if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not reach.on_servers:
+        yield Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open.")
+    if reach.lacks_servers:
+        yield Saving(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
+    if reach.missing > 0:  # It reaches the majority only through its leader.
+        yield Saving(Level.FRAGILE, f"Saved on {reach.majority} devices or more.")
+    if reach.voters < reach.majority:
+        yield Saving(Level.FRAGILE, "Saving is slow.", "A device is behind.")
+
+
+def _saved(status: Status, reach: _Reach) -> Iterator[Saving]:
+    if reach.on_servers:
+        servers = "a server" if reach.voters == 1 else f"{reach.voters} servers"
+        yield Saving(Level.SAFE, f"Saved on {servers}.", _MAY_CLOSE)
+    if (spare := status.fault_tolerance) > 0:
+        count = _WORDS[spare] if spare < len(_WORDS) else spare
+        yield Saving(Level.SAFE, f"Saved on {reach.voters} devices.", f"Any {count} can be closed.")
+    if reach.voters > 1:
+        needed = "both" if reach.voters == 2 else "all of them"
+        yield Saving(Level.FRAGILE, f"Saved on {reach.voters} devices.", f"Changes need {needed}.")
+    # There is a single voter.
+    if reach.is_alone:
+        yield Saving(Level.FRAGILE, "Saved on this device.", "To share it, keep it open.")
+    if reach.copies == 1:
+        yield Saving(Level.FRAGILE, "Saved on this device.")
+    saved = f"Saved on {reach.copies} devices."
+    if status.node_id in status.voters:
+        yield Saving(Level.FRAGILE, saved, "Changes need this device.")
+    yield Saving(Level.FRAGILE, saved, "Changes need the other one." if reach.copies == 2 else "")

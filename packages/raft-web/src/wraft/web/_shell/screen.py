@@ -1,0 +1,365 @@
+"""Decides what a member's page tells the user and offers, from plain facts and without I/O.
+
+To add a banner, yield it below. If it needs a new fact or action, `session` provides that.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, Literal, NamedTuple
+
+from wraft.core import Role, Status, is_keeper
+from wraft.core.errors import Diverged, Removed, Superseded
+from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
+from wraft.web._shell.page.errors import Update, outdated_notice
+from wraft.web._shell.page.messages import size_text
+from wraft.web._shell.saving import CHANGING_KIND, Saving, describe_saving
+from wraft.web._shell.storage.storage_manager import StorageEstimate
+
+STUCK_AFTER: Final = 4.0
+"""Seconds after which the opening screen says that nobody has the data."""
+
+_LOW_SPACE: Final = 100 * 1024 * 1024
+"""Bytes. With less than this, and less than a tenth of the quota, the user is warned."""
+
+Replacement = Literal["moved", "moving", "closed"]
+"""This device has the new link, is making it, or lacks it."""
+
+
+class Facts(NamedTuple):
+    """What a page knows. The defaults describe a running app without any problem."""
+
+    status: Status
+    noun: str  # what the app calls its data
+    has_app: bool = True  # There is data to show.
+    is_borrowed: bool = False  # That data is another device's.
+    has_pending: bool = False  # changes of this device
+    is_slow: bool = False  # One of them has waited for a noticeable time.
+    is_outdated: bool = False  # This version of the page cannot read the newest data.
+    lacks_release: bool = False
+    update: Update = "checking"
+
+    introducer: str = "joined"  # an `IntroducerState`
+    peers: Sequence[str] = ()  # the `PeerState` of each other device, until there is data
+    searched: float = 0.0  # seconds for which it has looked for others without an error
+    connection_error: str = ""
+    is_offline: bool = False
+    has_met_others: bool = False
+    may_recover: bool = False  # The majority is lost.
+    should_recover: bool = False  # Waiting for it is unlikely to help.
+
+    is_kept: bool = False  # The keepers should have the data.
+    keeper_error: str = ""  # why they store no changes
+    is_gone: bool = False  # They no longer have a copy.
+
+    replacement: Replacement | None = None
+    replaced_by: str | None = None  # a person's name
+    is_changing_kind: bool = False
+    has_left_behind: bool = False  # pending changes under another link
+    offers_new_link: bool = False
+
+    estimate: StorageEstimate = StorageEstimate()
+    local_space: int | None = None  # free code units of local storage, if the journal is there
+
+
+class Banner(NamedTuple):
+    """A line above the status bar."""
+
+    name: str  # its `data-testid`
+    text: str
+    buttons: Mapping[str, str] = {}  # labels by action, which is also their `data-testid`
+    kind: Literal["warning", "halted", "calm", "transient"] = "warning"
+    error: str = ""  # what a page without the bar says instead
+    links_to_check: bool = False
+
+
+class Opening(NamedTuple):
+    """What the page says until there is data to show."""
+
+    message: str
+    may_last: bool = False  # this step may take a long time
+    needs_sender: bool = False  # nobody here has the data
+    links_to_check: bool = False
+
+
+class Screen(NamedTuple):
+    """Everything that the shell says around the app."""
+
+    saving: Saving
+    banners: Sequence[Banner]  # the most serious first
+    opening: Opening | None
+    error: str  # the most serious one, for a page without the bar
+
+
+def decide(facts: Facts) -> Screen:
+    """Return what the page tells the user and offers."""
+    saving = CHANGING_KIND
+    if not facts.is_changing_kind:
+        saving = describe_saving(
+            facts.status,
+            is_borrowed=facts.is_borrowed,
+            is_refused=bool(facts.keeper_error),
+            is_slow=facts.is_slow,
+            is_closed=bool(facts.replacement),
+        )
+    banners = [*_obstacles(facts, saving), *_delays(facts), *_reminders(facts)]
+    if not facts.has_app:
+        opening = _opening(facts)
+        return Screen(saving, banners, opening, opening.message)
+    errors = (banner.error for banner in banners if banner.error)
+    otherwise = "" if facts.status.keepers else facts.connection_error
+    return Screen(saving, banners, None, next(errors, otherwise))
+
+
+# --- banners --------------------------------------------------------------------------------------
+
+_CLONED: Final = "a copy of it was used in another place"
+_REMOVED: Final = (
+    "This device was removed by another one. You can still read its copy, which gets no changes "
+    "any more. If it joins again, it keeps this copy aside: the others may lack some of its "
+    "changes."
+)
+_RESTORED: Final = (
+    "Somebody restored this {noun} from their device. Continue with that version? Your pending "
+    "changes are sent, and this device keeps its own version in case anything is missing."
+)
+_DIVERGED: Final = (
+    "The server has lost changes that this device has, and the others continued without them. "
+    "Continue with their version? This device keeps its own, so that you can add what is missing."
+)
+_SPLIT_KEPT: Final = (
+    "There are two versions of this {noun}, and the server has this one. Switch over the devices "
+    "that have the other. They can then add what is missing."
+)
+_SPLIT: Final = (
+    "There are two versions of this {noun}: some devices continued without the others. Decide "
+    "which one to keep, then switch over the devices that have the other."
+)
+_SET_ASIDE: Final[dict[str, str]] = {
+    "replaced": "This device kept its earlier version, which may have changes that are missing.",
+    "forked": (
+        "This {noun} also continues under another link, with changes that are missing here. Add "
+        "them only if everybody who has this link may see them."
+    ),
+    "corrupt": "This device had another version of this {noun} than the others. You can save it.",
+    "cloned": (
+        "A copy of this device was used in another place, so it has joined again. It still has its "
+        "earlier version of this {noun}."
+    ),
+    "unreadable": "This device still has the last version of this {noun} that it could read.",
+    "unstored": "This browser has no space to keep this version aside. Save it as a file.",
+}
+
+
+def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
+    """Yield the problems that somebody must solve."""
+    status, noun = facts.status, facts.noun
+    if (text := _replaced_notice(facts)) and facts.has_app and not facts.is_changing_kind:
+        buttons = {} if facts.replacement == "closed" else {"open-new-link": "Open the new link"}
+        yield Banner("old-link", text, buttons, error=text)
+    if status.recovery.removed_by_recovery or status.stopped_by(Diverged):
+        text = _RESTORED.format(noun=noun) if status.recovery.removed_by_recovery else _DIVERGED
+        yield Banner("restored", text, {"rejoin": "Continue"}, error=saving.text)
+    elif status.stopped_by(Removed):
+        yield Banner("removed", _REMOVED, {"rejoin": "Join again"}, "halted", error=saving.text)
+    error = stopped_notice(status) or _outdated_notice(facts)
+    if text := error or _mismatch_notice(status):
+        yield Banner("problem", text, kind="halted", error=error)
+    if status.comparison.replay_differs and status.error is None:
+        yield Banner("replay", "If the data looks right:", {"accept-replay": "Keep it as it is…"})
+    if text := facts.keeper_error:
+        buttons = {"copy-gone": "Restore it…"} if facts.is_gone and facts.may_recover else {}
+        yield Banner("keeper-error", text, buttons, error=text)
+    if status.peers.other_clusters:
+        text, buttons = _SPLIT, {"switch-version": "Switch this device…"}
+        if status.keepers and status.leader:  # If it left, the keepers would give it this again.
+            text, buttons = _SPLIT_KEPT, {}
+        error = f"There are two versions of this {noun}."
+        yield Banner("split", text.format(noun=noun), buttons, error=error)
+
+
+def _delays(facts: Facts) -> Iterator[Banner]:
+    """Yield what the page is waiting for, and how to stop waiting."""
+    status = facts.status
+    if status.error is not None:
+        return
+    if (text := facts.connection_error) and status.leader is None:
+        yield Banner("connection-error", text, {}, "transient", links_to_check=not facts.is_offline)
+    elif facts.may_recover and not (facts.is_kept or status.connected or facts.replacement):
+        text = f"This {facts.noun} is paused until the others open it again."
+        if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
+            text += " If they have it open, ask whether they have a newer link."
+        yield Banner("paused", text, kind="calm")
+    if facts.should_recover and status.state.stuck_entry:
+        text = "If reloading does not help, you can drop that change."
+        yield Banner("stuck", text, {"stuck-options": "Continue without it…"})
+    elif facts.should_recover:
+        yield Banner("lost", "", {"new-cluster-options": "Are the others not coming back?"}, "calm")
+    if who := _who(
+        status, {*status.recovery.recovering_members} & {status.node_id, *status.connected}
+    ):
+        text = f"{who} may have missed the newest changes, and is getting them from the others now."
+        yield Banner("catching-up", text, kind="calm")
+
+
+def _reminders(facts: Facts) -> Iterator[Banner]:
+    """Yield what can wait."""
+    is_usable = facts.status.error is None and not facts.replacement
+    if is_usable and facts.has_left_behind:
+        text = "This device has changes that it made under another link. The others lack them."
+        yield Banner("left-behind", text, {"add-left-behind": "Add them"})
+    if is_usable and facts.offers_new_link:
+        text = "A removed device still has the link, so it can join again."
+        buttons = {"offered-new-link": "Make a new link…", "decline-link": "Keep this link"}
+        yield Banner("link-offer", text, buttons)
+    if text := storage_warning(facts.estimate, local_space=facts.local_space):
+        yield Banner("storage-warning", text)
+
+
+def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
+    """Offer a version that was set aside. Unlike the others, this banner needs no member."""
+    text = _SET_ASIDE[reason].format(noun=noun)
+    if more:
+        text += f" It has {more} more: delete this one to see the next."
+    buttons = {"add-old-version": "Add what is missing…"} if can_add else {}
+    buttons |= {"save-old-version": "Save as a file", "delete-old-version": "Delete that version…"}
+    return Banner("old-version", text, buttons)
+
+
+def _replaced_notice(facts: Facts) -> str:
+    noun = facts.noun
+    if facts.replacement is None:
+        return ""
+    if facts.replacement == "moved":
+        return f"This is the old link. The {noun} continues under a new one."
+    if facts.replacement == "moving":
+        return "Moving to a new link…"
+    pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
+    return (
+        f"{facts.replaced_by or 'Somebody'} made a new link for this {noun}. This one shows "
+        f"nothing newer. Ask for the new link.{pending} If it is lost, anyone who still sees the "
+        f"{noun} can choose “Save as a file” in the menu, and open that under “Your {noun}s”."
+    )
+
+
+def _outdated_notice(facts: Facts) -> str:
+    if not facts.is_outdated:
+        return ""
+    if facts.status.comparison.replay_differs:
+        return _mismatch_notice(facts.status)
+    is_stuck = bool(facts.status.state.stuck_entry)
+    return outdated_notice(facts.update, lacks_release=facts.lacks_release, is_stuck=is_stuck)
+
+
+def stopped_notice(status: Status) -> str:
+    """Why this device has stopped; "" if it runs, or if a banner offers to join again."""
+    if status.error is None or status.stopped_by(Removed) or status.stopped_by(Diverged):
+        return ""
+    why = _CLONED if status.stopped_by(Superseded) else status.error.rstrip(".")
+    others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
+    advice = "" if "reload" in why.lower() else " Reload the page to continue."
+    return f"This device has stopped: {why}.{others}{advice}"
+
+
+def _mismatch_notice(status: Status) -> str:
+    """Explain a state mismatch to the user and the developer; "" if there was none."""
+    comparison = status.comparison
+    if comparison.replay_differs:
+        return (
+            "This page reads the saved changes differently than last time. None of them is lost. "
+            "Tell whoever made the app: the browser's console has the details."
+        )
+    if comparison.mismatch is None:
+        return ""
+    if status.node_id in comparison.corrupt_members:
+        now = "What you see may be wrong, until this device has taken the data of the others."
+    elif comparison.repairs:
+        now = "This device has taken the data of the others."
+    else:
+        now = "This device has kept its data."
+    return (
+        f"The same changes have given different data on different devices. {now} For the app's "
+        f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "
+        "is not deterministic, or other code changes the State. Reload the page to dismiss this."
+    )
+
+
+def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> str:
+    """A warning when little space is left; "" otherwise."""
+    _, usage, quota = estimate
+    if local_space is not None and local_space < LOCAL_QUOTA // 10:
+        storage, left, quota = "local storage", local_space, LOCAL_QUOTA
+    elif usage is not None and quota is not None and quota - usage < min(quota // 10, _LOW_SPACE):
+        storage, left = "storage", quota - usage
+    else:
+        return ""
+    return (
+        f"This browser's {storage} for this site is almost full: {size_text(max(left, 0))} of "
+        f"{size_text(quota)} are left. When it is full, this device saves no more changes. Delete "
+        "what you do not need here, or free space in this browser."
+    )
+
+
+# --- the opening screen ---------------------------------------------------------------------------
+
+
+def _opening(facts: Facts) -> Opening:
+    status, noun, is_stuck = facts.status, facts.noun, facts.searched >= STUCK_AFTER
+    if notice := _replaced_notice(facts) or _outdated_notice(facts):
+        return Opening(notice, may_last=True)
+    nobody = (
+        f"Nobody who has this {noun} is here. It appears as soon as one of them opens it. If they "
+        "have made a new link, ask for that."
+    )
+    # The server has a copy, but no majority: its creator left while handing over the vote.
+    needs_device = not all(map(is_keeper, (*status.voters, *status.configuration.outgoing)))
+    if is_stuck and needs_device and all(map(is_keeper, status.connected)):
+        return Opening(nobody, may_last=True)
+    if status.peers.in_cluster or (status.voters and status.connected):
+        source = "the server" if any(map(is_keeper, status.connected)) else "another device"
+        return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
+    if facts.connection_error and not status.connected:
+        return Opening(facts.connection_error, may_last=True, links_to_check=True)
+    if facts.introducer != "joined":
+        return Opening("Connecting…")
+    if "connecting" in facts.peers:
+        return Opening("Connecting to another device…")
+    if not is_stuck:
+        return Opening(f"Looking for the {noun}…")
+    lost = (
+        f"The server does not have this {noun}. Somebody who has it must open it, and press "
+        "“Restore it” if their page offers that."
+    )
+    message = lost if facts.is_kept else nobody
+    if others := len(facts.peers):
+        message += " One more device waits." if others == 1 else f" {others} more devices wait."
+    return Opening(message, may_last=True, needs_sender=True)
+
+
+# --- members that catch up after amnesia ----------------------------------------------------------
+
+RECOVERED_ALONE: Final = (
+    "The browser ended without notice, and may have lost the newest changes. No other device has "
+    "them, so this one continues with what it has."
+)
+
+
+def recovery_notes(before: Status | None, status: Status) -> Iterator[str]:
+    """Yield what to say briefly when the status has changed."""
+    if before and (
+        who := _who(
+            status, {*before.recovery.recovering_members} - {*status.recovery.recovering_members}
+        )
+    ):
+        yield f"{who} is up to date again."
+    if status.recovery.recovered_alone and not (before and before.recovery.recovered_alone):
+        yield RECOVERED_ALONE
+
+
+def _who(status: Status, members: set[str]) -> str:
+    """Only a leader knows how far its peers are. Without one, the status bar says enough."""
+    if status.leader is None or status.error is not None:
+        return ""
+    if status.node_id in members:
+        return "This device"
+    return "Another device" if members and status.role is Role.LEADER else ""

@@ -1,0 +1,326 @@
+"""A running member: collects the facts for `screen`, and carries out what the user chooses."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from wraft.core import is_keeper
+from wraft.core.errors import MissingRelease, StorageFull
+from wraft.core.recovery import force_new_cluster
+from wraft.storage.localstorage import free_space
+from wraft.transport.common import Durability, Kind
+from wraft.web import html as h
+from wraft.web._shell.bar import Actions, banners_view, bar_view, opening_view
+from wraft.web._shell.borrowed_state import BorrowedState, Stopwatch
+from wraft.web._shell.dialogs.invite import Invitation
+from wraft.web._shell.dialogs.menu import AfterStop, Menu, status_rows
+from wraft.web._shell.keeping import Keeping
+from wraft.web._shell.network import Network, incompatible_notices
+from wraft.web._shell.new_link import NewLink
+from wraft.web._shell.page.messages import Question, button
+from wraft.web._shell.screen import Facts, Screen, decide, recovery_notes
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, has_data
+
+if TYPE_CHECKING:
+    from wraft.core import Node, Status
+    from wraft.core.unstable import Contents
+    from wraft.transport.keeper.unstable import Platform
+    from wraft.web._shell.copies import Copies
+    from wraft.web._shell.document import Document
+    from wraft.web._shell.window_member import WindowMember
+    from wraft.web.app import Page
+
+
+class Session:
+    """All that exists between `open` and `close`, while the node runs.
+
+    :param restart: stops the member, awaits its argument, and starts a new session
+    """
+
+    def __init__(
+        self,
+        document: Document,
+        page: Page,
+        node: Node[Any],
+        room: WindowMember,
+        network: Network,
+        *,
+        copies: Copies,
+        restart: Callable[[Callable[[], Awaitable[None]]], None],
+        platform: Platform | None,
+    ) -> None:
+        self.document = document
+        self.page = page
+        self.node = node
+        self.room = room
+        self.network = network
+        self.copies = copies
+        self.store = store = copies.store
+        self.keeping: Keeping | None = None
+        if network.keepers is not None and store.kind is Kind.KEPT:
+            self.keeping = Keeping(document, node, network.keepers, page.make_state())
+        self.new_link = NewLink(
+            document, node, room.presence, network=network, copies=copies, restart=restart
+        )
+        self.invitation = Invitation(document, store.key, self.keeping, self.new_link, platform)
+        self._restart = lambda after_stop: restart(partial(self._finish, after_stop))
+        self.menu = Menu(
+            document,
+            node,
+            restart=self._restart,
+            local_space=self._local_space,
+            with_names=room.presence.names.put_into,
+            keep_copy=lambda: copies.keep(room.salvage, "replaced"),
+            on_removed=self.new_link.offer,
+        )
+        self._has_versions = bool(document.settings.entry)
+        """False with `join`, whose page cannot open a restored version."""
+        self._last_status: Status | None = None
+        self._searching = Stopwatch()
+        self._borrowed: BorrowedState | None = None
+        """Exists until this device has data of its own."""
+        self._drawn: Screen | None = None
+        self._saved_title = ""
+        self._has_met_others = False
+
+    def open(self, *, is_new: bool) -> None:
+        """Show the member.
+
+        :param is_new: this device has just made the data, so nobody else has it
+        """
+        document, node = self.document, self.node
+        self.room.continue_changes()
+        missing = getattr(self.page, "missing_items", None)
+        self.copies.watch(node, self.room, missing, partial(self._restart, AfterStop.REJOIN))
+        # Its own copy is shown immediately, whoever else is here.
+        if not (is_new or node.status().log.last_index):
+            self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
+            self._stop_checking = node.observe_state(self._check_newcomer_soon)
+        self._poll_versions(node.status())  # before the changes of others arrive
+        node.observe_status(self._on_status)
+        node.observe_state(document.refresh_app)
+        self.new_link.on_status(node.status())
+        self.room.presence.update()
+        self._choose_screen()
+        self.new_link.announce(self.invitation.open)
+        document.show("bar", self._view)
+        if document.app is None:
+            noun = document.settings.noun
+            document.show("opening", lambda: opening_view(self.screen().opening, noun))
+            document.show_screen("opening")
+
+    def close(self) -> None:
+        """Stop drawing, because the member is stopping."""
+        self._keep_title()
+        self._borrowed = None
+        self.new_link.close()
+        self.room.pending.close()
+        self.document.freeze()
+
+    # --- changes --------------------------------------------------------------------------------
+
+    def _check_newcomer_soon(self) -> None:
+        if self._borrowed is not None:
+            # Deferred, because this may mount the app while the node is in the middle of a step.
+            asyncio.get_running_loop().call_soon(self._check_newcomer)
+
+    def _on_status(self, status: Status) -> None:
+        before, self._last_status = self._last_status, status
+        for text in recovery_notes(before, status):
+            self.document.messages.show_briefly(text)
+        for text in incompatible_notices(before, status):
+            self.document.messages.show(text)
+        self._has_met_others |= bool(status.connected)
+        if status.closed and not self.new_link.is_changing_kind:
+            self.invitation.close()
+        self.new_link.on_status(status)
+        self.room.presence.update()
+        self.document.redraw()
+        self.document.refresh_app()
+        self._check_newcomer_soon()
+
+    def _borrow(self, contents: Contents) -> None:
+        if self._borrowed is not None:
+            self.room.borrowed = contents
+            self.new_link.note_predecessors(contents.metadata)
+            self._choose_screen()
+
+    def _check_newcomer(self) -> None:
+        if self._borrowed is not None and has_data(self.node.status()):
+            self._borrowed = self.room.borrowed = None
+            self._stop_checking()
+            self._choose_screen()
+
+    def _choose_screen(self) -> None:
+        """Show the app once there is data to show."""
+        document = self.document
+        if document.app is None and (self._borrowed is None or self.room.borrowed is not None):
+            known = self.store.find_bookmark()  # It keeps the title that it had before.
+            self._save_bookmark(document.settings.title if known is None else known.title)
+            document.show_app(self.page, self.room)
+        document.redraw()
+        document.refresh_app()
+
+    def poll(self) -> None:
+        """Poll for changes that raise no event. Call this periodically, even while hidden."""
+        document, status = self.document, self.node.status()
+        self._check_newcomer()
+        self.new_link.poll()
+        self.room.presence.update()
+        self._keep_title()
+        if self.keeping is not None:  # The user may be in another app, sending the link.
+            self.keeping.poll(status)
+        self._poll_versions(status)
+        if self._borrowed is not None:
+            self._borrowed.poll(status)
+        if not document.is_hidden():
+            self.room.pending.watch()  # for changes from before a reload
+            is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
+            self.menu.poll(status, would_fork=is_cut_off or bool(self.new_link.replacement(status)))
+        facts = self._facts()
+        if facts.is_outdated:
+            document.request_update(lacks_release=facts.lacks_release)
+        if decide(facts) != self._drawn:
+            document.redraw()
+
+    def _poll_versions(self, status: Status) -> None:
+        if self._has_versions:
+            self.copies.poll(self.node.contents, status)
+
+    def _keep_title(self) -> None:
+        """Save the title of the page, if the app has changed it."""
+        title = self.document.title[:MAX_TITLE]
+        if self.document.app is not None and title != self._saved_title:
+            self._save_bookmark(title)
+
+    def _save_bookmark(self, title: str) -> None:
+        self._saved_title = title
+        try:
+            self.store.save_bookmark(time.time(), title)
+        except StorageFull:
+            if self.store.find_bookmark() is None:  # Otherwise only its title or time is old.
+                self.document.messages.show(
+                    f"This browser cannot remember this {self.document.settings.noun}. Keep the "
+                    "link: only it leads back here.",
+                    "note",
+                )
+
+    # --- from facts to the view -----------------------------------------------------------------
+
+    def screen(self) -> Screen:
+        """Return what the page says now."""
+        return decide(self._facts())
+
+    def _facts(self) -> Facts:
+        document, room, link, keeping = self.document, self.room, self.new_link, self.keeping
+        status, has_app = self.node.status(), document.app is not None
+        introducer, error = self.network.introducer_state(), self.network.error(status)
+        if keeping is not None and not has_app:
+            error = error or keeping.opening_error()
+        unreadable = self._borrowed and self._borrowed.error
+        peers = {} if has_app else self.network.direct.stats()
+        return Facts(
+            status,
+            document.settings.noun,
+            has_app=has_app,
+            is_borrowed=room.borrowed is not None,
+            has_pending=any(change.error is None for change in room.changes),
+            is_slow=room.pending.is_slow,
+            is_outdated=bool(status.state.error or unreadable)
+            and not status.recovery.removed_by_recovery,
+            lacks_release=bool(status.state.missing_release)
+            or isinstance(unreadable, MissingRelease),
+            update=document.update,
+            introducer=introducer,
+            peers=[str(peer.state) for peer in peers.values()],
+            searched=self._searching.seconds(holds=introducer == "joined" and not error),
+            connection_error=error,
+            is_offline=document.is_offline(),
+            has_met_others=self._has_met_others,
+            may_recover=self.menu.majority.offers,
+            should_recover=self.menu.majority.asks,
+            is_kept=keeping is not None,
+            keeper_error="" if keeping is None else keeping.notice(status),
+            is_gone=keeping is not None and keeping.is_gone(status),
+            replacement=link.replacement(status),
+            replaced_by=room.presence.names.get(link.initiator or ""),
+            is_changing_kind=link.is_changing_kind,
+            has_left_behind=bool(link.left_behind),
+            offers_new_link=link.is_offered and room.is_owner,
+            estimate=document.storage_manager.estimate,
+            local_space=self.menu.local_space,
+        )
+
+    def _local_space(self) -> int | None:
+        store = self.store
+        if store.durability is Durability.DISK:
+            return None
+        return free_space(store.area, store.app, store.name, self.room.internals.storage_used)
+
+    def _view(self) -> h.Child:
+        """Return the banners, the bar, and the dialogs that they open."""
+        facts, presence = self._facts(), self.room.presence
+        screen = self._drawn = decide(facts)
+        # Without the app there is nothing to say about its data, unless this device has stopped.
+        if screen.opening and facts.status.error is None:
+            return None
+        versions = button("Earlier versions…", "earlier-versions", self.copies.open_dialog)
+        entries = (
+            h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
+            button("Your name and colour…", "edit-person", presence.edit),
+            button("Save as a file", "save-file", self._save_file),
+            self._has_versions and versions,
+        )
+        rows = status_rows(facts.status, self.room.internals, self.network.direct)
+        menu = self.menu.toggle(), self.menu.view(facts.status, entries, rows)
+        invite = button("Invite", "invite", self.invitation.open, "plain primary")
+        return (
+            banners_view("Notices", screen.banners, self._actions()),
+            bar_view(screen.saving, menu, presence.view(), not facts.replacement and invite),
+            self.invitation.view(facts, is_owner=self.room.is_owner),
+            self.new_link.dialog(),
+            presence.dialog(),
+        )
+
+    # --- actions --------------------------------------------------------------------------------
+
+    def _actions(self) -> Actions:
+        return {
+            **self.menu.actions,
+            "accept-replay": self._ask_to_accept_replay,
+            "open-new-link": self.new_link.open,
+            "add-left-behind": self.new_link.add_left_behind,
+            "offered-new-link": self.new_link.open_dialog,
+            "decline-link": partial(self.new_link.offer, offers=False),
+        }
+
+    def _ask_to_accept_replay(self) -> None:
+        lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)
+        question = Question("Keep the data as you see it now?", lines, "Keep it", "Wait")
+        accept = partial(self.node.admin.take_snapshot, accept_replay=True)
+        self.document.dialog.ask(question, accept)
+
+    def _save_file(self) -> None:
+        """Save all that this device has, including pending changes, as the storage may be full."""
+        facts, status = self._facts(), self.node.status()
+        is_corrupt = status.node_id in status.comparison.corrupt_members
+        is_behind = bool(status.state.error) or facts.is_outdated or not facts.has_app
+        self.copies.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
+
+    async def _finish(self, after_stop: AfterStop) -> None:
+        """Carry out what the user decided, now that the member has stopped."""
+        if after_stop is AfterStop.REJOIN:
+            await self.store.clear_member()
+            return
+        member, status = self.node.node_id, self.node.status()
+        storage, skip = (
+            self.store.open(member),
+            (status.state.stuck_entry,) if status.state.stuck_entry else (),
+        )
+        forced = await force_new_cluster(storage, member, others_are_lost=True, skip=skip)
+        if not (status.keepers or all(map(is_keeper, forced.gone))):  # a device was lost
+            self.new_link.offer()

@@ -1,0 +1,206 @@
+"""The page shell: opens what the address asks for, and handles the page's events."""
+
+from __future__ import annotations
+
+import importlib
+import logging
+from collections.abc import Callable
+from typing import Any
+
+import msgspec
+from js import history, location, window
+
+from wraft.core import InvalidConfig
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.localstorage import local_area
+from wraft.transport.common import JsonDecoder
+from wraft.transport.common.unstable.cluster_key import LINK_QUERY
+from wraft.web._shell.document import Document
+from wraft.web._shell.identity import make_owner
+from wraft.web._shell.overview import Overview
+from wraft.web._shell.page.errors import STOPPED, error_screen, moved_screen
+from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.page.urls import (
+    OVERVIEW,
+    format_fragment,
+    is_owner_link,
+    parse_fragment,
+    repair_link,
+)
+from wraft.web._shell.runtime.pyodide_event_loop import install
+from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.tab import Ending, Tab, last_or_new
+from wraft.web.app import Page
+from wraft.web.elements import listen
+
+
+def start(settings: str, ticker: Any, screens: Any) -> None:
+    """Start the shell. `boot.mjs` calls this.
+
+    :param settings: the JSON of the page and of the site together
+    :param ticker: the worker that runs `ticker.js`
+    :param screens: see `Document`
+    """
+    logging.basicConfig(level=logging.WARNING, format="%(name)s: %(message)s")
+    loop = install()
+    try:
+        known = JsonDecoder(Settings).decode(settings)
+    except msgspec.DecodeError as error:
+        screens.showError(*error_screen(InvalidConfig(str(error)), ""))
+        return
+    loop.use_ticker(ticker, window.document)
+    Shell(Document(known, window, screens)).begin()
+
+
+class Shell:
+    """Decides which screen is shown, and follows the page's address."""
+
+    def __init__(self, document: Document) -> None:
+        self._settings = document.settings
+        self._document = document
+        self._messages = document.messages
+        self._tab = Tab(document)
+
+    def begin(self) -> None:
+        """Listen to the page's events, then show what the URL asks for."""
+        listen(window, "hashchange", self._on_hash_change)
+        listen(window, "pageshow", self._on_page_show)
+        self._document.draw("messages")
+        self._tab.open()
+        self._document.spawn(self._begin())
+
+    async def _begin(self) -> None:
+        text = repair_link(str(location.search), str(location.hash))
+        if text is None:
+            self._messages.show(
+                "This link is not complete: its end was cut off. Copy the whole link and paste it "
+                "here, or ask for it again."
+            )
+            await self._show_overview()
+            return
+        fragment, for_owner = parse_fragment(text), is_owner_link(str(location.search))
+        if for_owner and fragment.key is not None:
+            make_owner(
+                ClusterStore(local_area(), this_browser(), self._settings.name, fragment.key)
+            )
+        if for_owner or text != location.hash:  # People copy the address to invite others.
+            history.replaceState(None, "", LINK_QUERY + text)
+        if fragment.key is not None:
+            history.replaceState(None, "", _with_query(text))
+            await self._run(fragment.key, fragment.route, bootstrap=False)
+        elif fragment.view_key is not None:
+            history.replaceState(None, "", _with_query(text))
+            await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
+        elif fragment.overview:
+            await self._show_overview()
+        elif fragment.new is not None:
+            await self._enter(self._settings.new_key(fragment.new), bootstrap=True)
+        else:
+            await self._open_last()
+
+    async def _open_last(self) -> None:
+        """Open what was used last, or something new in a new browser."""
+        async with last_or_new(self._settings) as (key, is_new, release):
+            await self._enter(key, bootstrap=is_new, done=release)
+
+    async def _show_overview(self) -> None:
+        """Show what this browser stores."""
+        await Overview(
+            self._document,
+            local_area(),
+            this_browser(),
+            enter=lambda key, new: self._document.spawn(self._enter(key, bootstrap=new)),
+            make_state=lambda: _load(self._settings.entry).make_state(),
+        ).show()
+
+    # --- clusters -------------------------------------------------------------------------------
+
+    async def _enter(
+        self, key: str, *, bootstrap: bool, done: Callable[[], None] = lambda: None
+    ) -> None:
+        """Open what the address does not name, and put its key into the address.
+
+        :param done: called when its member runs
+        """
+        self._messages.clear()
+        route = parse_fragment(str(location.hash)).route
+
+        def entered() -> None:
+            # Not earlier: after an error, "try again" must not lead into the same one.
+            fragment = _with_query(format_fragment(key, route))
+            if self._document.screen == "overview":
+                # With another query, "back" would cause no `hashchange`.
+                history.replaceState(None, "", _with_query(f"#{OVERVIEW}"))
+                history.pushState(None, "", fragment)
+            else:
+                history.replaceState(None, "", fragment)
+            done()
+
+        await self._run(key, route, bootstrap=bootstrap, entered=entered)
+
+    async def _run(
+        self, key: str, route: str, *, bootstrap: bool, entered: Callable[[], None] = lambda: None
+    ) -> None:
+        """Run a member of the cluster until the page is closed or the user stops the member."""
+        page = _load(self._settings.entry)
+        # A tab that the browser restores or reloads in the background must not stop the one in use.
+        take_over = not self._document.is_hidden()
+        ending = await self._tab.run(
+            page, key, route, bootstrap=bootstrap, entered=entered, take_over=take_over
+        )
+        if ending is Ending.RESTART:
+            if (newest := self._tab.newest_key(key)) != key:
+                route = parse_fragment(str(location.hash)).route
+                history.replaceState(None, "", _with_query(format_fragment(newest, route)))
+            location.reload()
+        elif parse_fragment(str(location.hash)).overview:
+            self._tab.other_tabs.close()
+            self._document.remove_app()
+            await self._show_overview()
+        elif ending is Ending.MOVED:
+            self._messages.clear()
+            self._document.show_error(moved_screen(self._settings.noun))
+        else:
+            self._document.show_error(STOPPED)
+
+    # --- events ---------------------------------------------------------------------------------
+
+    def _on_hash_change(self, _event: Any) -> None:
+        text = str(location.hash)
+        fragment = parse_fragment(text)
+        runner, viewing = self._tab.runner, self._tab.viewing
+        if viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
+            history.replaceState(None, "", format_fragment(str(viewing.key), fragment.route))
+            viewing.set_route(fragment.route)
+        elif runner is None or fragment.view_key or fragment.key not in {None, runner.store.key}:
+            location.reload()
+        elif fragment.key is not None:
+            runner.set_route(fragment.route)
+        elif fragment.overview:
+            runner.stop()  # then `_run` shows the overview, without another start of Python
+        elif fragment.invalid:
+            history.replaceState(None, "", format_fragment(runner.store.key, runner.route))
+            self._messages.show("This app has no page with the address that you typed.", "note")
+        elif text.startswith("#/") or str(location.href).endswith("#"):
+            # The user or an app's link gave a route without the key. Replace this entry of the
+            # history, so that neither "back" nor a reload leaves the cluster.
+            history.replaceState(None, "", format_fragment(runner.store.key, fragment.route))
+            runner.set_route(fragment.route)
+        else:
+            location.reload()
+
+    def _on_page_show(self, event: Any) -> None:
+        if event.persisted:  # restored from the back/forward cache, after its member had left
+            location.reload()
+
+
+def _with_query(fragment: str) -> str:
+    """Return the address to show. People also share it instead of the invite link."""
+    return (str(location.search) or LINK_QUERY) + fragment
+
+
+def _load(entry: str) -> Page:
+    """Make the app's page from "module:name"."""
+    module, _, name = entry.partition(":")
+    page: Page = getattr(importlib.import_module(module), name)()
+    return page

@@ -1,0 +1,448 @@
+"""What this browser stores about a cluster: the journal of its member, and what the page remembers.
+
+| mode | journal | beside it |
+|---|---|---|
+| disk | IndexedDB, `.../journal` | |
+| browser | local storage | IndexedDB, `.../vital` |
+
+The cluster key says which mode the cluster has. `docs/explanation/durability.md` explains them.
+
+Everything is stored under the cluster name, a hash of the key. Reopening a cluster requires the key
+itself, so the page stores a bookmark. Anyone who can read that can also read the journal.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
+from contextlib import asynccontextmanager, suppress
+from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
+
+import msgspec
+
+from wraft.core import Node, Status, StorageError
+from wraft.core.errors import JournalDamaged, StorageFull
+from wraft.core.memory import MemoryNetwork
+from wraft.core.unstable import CLOSED, Contents
+from wraft.storage import indexeddb, localstorage
+from wraft.storage.indexeddb import BACKUP, JOURNAL, SYNCED, Browser, IndexedDbStorage
+from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
+from wraft.transport.common import Durability, JsonDecoder, cluster_name
+from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
+
+T = TypeVar("T")
+
+MemberStorage: TypeAlias = LocalStorage | IndexedDbStorage
+"""A `wraft.core.Storage` that knows its size and quota."""
+
+MAX_TITLE: Final = 100
+"""The length of a bookmark's title in characters."""
+
+_BOOKMARK: Final = "raft-web/{app}/{name}"
+"""A `Bookmark` as JSON. `_static/last_view.js` finds it before Python runs."""
+_LAST_VIEW: Final = "raft-web/{app}/{name}/view"
+"""What the app showed last. `_static/last_view.js` writes it."""
+_QUEUE: Final = "raft-web-queue/{app}/{name}/"
+"""Followed by a number: an item of the `PendingChangeStore`."""
+_NAMES: Final = "raft-web-names/{app}/{name}"
+"""`MemberNames` as JSON."""
+IDENTITY: Final = "raft-web-person/{app}/{name}"
+"""Who this browser's user is (`wraft.web._shell.identity`)."""
+LINK_NOTES: Final = "raft-web-link/{app}/{name}"
+"""What is left to do about a new link (`_shell.new_link`)."""
+OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
+"""Followed by a number and a reason: a discarded state (`_shell.copies`)."""
+DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
+"""Followed by a Unix time: the state at that time (`_shell.copies`)."""
+_SUBMITTED: Final = "raft-web-submitted/{app}/"
+"""Followed by a cluster key: a form that `_static/last_view.js` has yet to pass to the app."""
+_FLUSHED: Final = "raft-web-flushed/{app}/{name}"
+"""The Unix time of the last `ClusterStore.flush`. It grows even if the clock is set back."""
+
+_BACKUP_LIFETIME: Final = 600.0
+"""Seconds. Far longer than a browser takes to write local storage to disk."""
+
+MAX_NAMES: Final = 50
+"""How many names are remembered. The most recently seen are kept."""
+
+
+def has_data(status: Status) -> bool:
+    """Whether this member has the data.
+
+    The entry that adds it as a member follows all data that was written earlier.
+    """
+    is_member = status.node_id in {*status.voters, *status.learners}
+    return is_member and status.applied_index >= status.configuration.index
+
+
+class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The key of a stored cluster."""
+
+    key: str
+    used: float  # seconds since 1970: when the cluster was last opened
+    title: str = ""  # of the page, which the app may set
+    moved_to: str = ""  # the key of the new link that has replaced this one; `used` is 0 then
+    is_hidden: bool = False  # It is listed and deleted as a part of the cluster `moved_to`.
+
+
+class ClusterStore:
+    """The stored data of one cluster.
+
+    :param app: the app's name
+    :param key: the cluster key
+    :raises ValueError: `key` is not a cluster key
+    """
+
+    def __init__(self, area: Area, browser: Browser, app: str, key: str) -> None:
+        self.key = key
+        self.durability = durability_of(key)
+        self.kind = kind_of(key)
+        self.name = cluster_name(key)
+        self.app = app
+        self.area = area
+        self.browser = browser
+        self._flushing = asyncio.Lock()
+
+    async def find_member(self) -> str | None:
+        """Return the id of the member that has its journal here, or None if there is none.
+
+        :raises StorageError: there are several members or modes, or the browser refuses
+        """
+        if self.durability is Durability.BROWSER:
+            return await localstorage.find_member(self.area, self.browser, self.app, self.name)
+        if self.name in localstorage.clusters(self.area, self.app):
+            raise JournalDamaged("The cluster stores its data on disk, but local storage has some.")
+        return await indexeddb.find_member(self.browser, self.app, self.name)
+
+    def open(
+        self, member: str, *, on_lost: Callable[[StorageError], None] | None = None
+    ) -> MemberStorage:
+        """Return a new storage for this member. Use only one at a time.
+
+        :param on_lost: called if the browser deletes the data. Then nothing more is written, and
+            the member must stop
+        """
+        browser, names = self.browser, (self.app, self.name, member)
+        if self.durability is Durability.DISK:
+            return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
+        return LocalStorage(self.area, browser, *names, on_lost=on_lost)
+
+    async def salvage(self, empty: Any, unless_closed_by: str | None) -> Contents | None:
+        """Replay the journal offline. Return None if there is none, or if that member closed it.
+
+        The caller must hold the cluster's lock. Raises whatever prevents a member from starting.
+        """
+        if (member := await self.find_member()) is None:
+            return None
+        storage, transport = self.open(member), MemoryNetwork().transport()
+        async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
+            closer = node.admin.metadata.get(CLOSED)
+            is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
+            return None if is_continued else node.salvage()[0]
+
+    def item_key(self, item: str) -> str:
+        """Return this cluster's key in local storage for one of the patterns above."""
+        return item.format(app=self.app, name=self.name)
+
+    def find_bookmark(self) -> Bookmark | None:
+        """Return the bookmark of this cluster, or None."""
+        return _bookmarks(self.area, self.app).get(self.name)
+
+    def save_bookmark(self, used: float, title: str = "") -> None:
+        """Store the bookmark, unless the link was replaced. Raises `StorageFull`."""
+        if not self.moved_to:
+            self._write_bookmark(Bookmark(self.key, used, title))
+
+    def _write_bookmark(self, bookmark: Bookmark) -> None:
+        if not self.save(_BOOKMARK, bookmark):
+            raise StorageFull("this browser has no space for a bookmark")
+
+    def load(self, item: str, kind: Callable[[], T]) -> T:
+        """Return an item that `save` has stored, or `kind()` if there is none."""
+        text = str(self.area.getItem(self.item_key(item)))
+        try:
+            found: T = JsonDecoder(kind).decode(text)
+        except msgspec.MsgspecError:
+            return kind()
+        return found
+
+    def save(self, item: str, value: object) -> bool:
+        """Store an item as JSON; return False if the browser refuses."""
+        return _put(self.area, self.item_key(item), msgspec.json.encode(value).decode())
+
+    async def clear_member(self) -> None:
+        """Remove the journal, votes and last view. Raises as `delete_cluster`."""
+        # A journal without its votes does not start, so the votes go last.
+        localstorage.clear(self.area, self.app, self.name)
+        self.area.removeItem(self.item_key(_LAST_VIEW))
+        await self.flush()
+        await indexeddb.clear(self.browser, self.app, self.name, JOURNAL, SYNCED)
+
+    # --- a killed browser -----------------------------------------------------------------------
+
+    async def flush(self) -> None:
+        """Make this cluster's items in local storage durable, before an irreversible step.
+
+        A killed browser loses the last seconds of local storage, which has no fsync, so this copies
+        the items to IndexedDB. Errors are ignored, because the step may be what frees space.
+        """
+        with suppress(StorageError):
+            async with self._flushing, self._backup() as (backup, _):
+                now = max(time.time(), self.load(_FLUSHED, float) + 1)
+                keys = _keys_of(self.area, self.app, self.name)
+                items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
+                if self.save(_FLUSHED, now):
+                    backup.checkpoint(msgspec.json.encode((now, items)), lambda _: None)
+
+    async def recover(self) -> None:
+        """Return to the last `flush`, if local storage has fallen behind it.
+
+        :raises StorageError: the browser refuses; the next call starts again
+        """
+        if not await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
+            return
+        async with self._backup() as (_, stored):
+            flushed, raw = JsonDecoder(tuple[float, dict[str, bytes]]).decode(stored or "[0, {}]")
+        if self.load(_FLUSHED, float) < flushed:
+            items = {key: value.decode(errors="surrogatepass") for key, value in raw.items()}
+            for key in set(_keys_of(self.area, self.app, self.name)) - items.keys():
+                self.area.removeItem(key)
+            fits = all(_put(self.area, *item) for item in items.items())
+            if not (fits and self.save(_FLUSHED, max(time.time(), flushed))):
+                raise StorageFull("this browser has no space to restore its data")
+        elif time.time() > self.load(_FLUSHED, float) + _BACKUP_LIFETIME:
+            await indexeddb.clear(self.browser, self.app, self.name, BACKUP)
+
+    @asynccontextmanager
+    async def _backup(self) -> AsyncIterator[tuple[IndexedDbStorage, bytes | None]]:
+        name = indexeddb.journal_prefix(self.app, self.name, self.name) + BACKUP
+        storage = IndexedDbStorage(self.browser, name, purpose=BACKUP)
+        try:
+            yield storage, (await storage.load()).checkpoint
+        finally:
+            await storage.close()  # This waits for the disk.
+
+    # --- new links ------------------------------------------------------------------------------
+
+    def with_key(self, key: str) -> ClusterStore:
+        """Return the store of another cluster of this app."""
+        return ClusterStore(self.area, self.browser, self.app, key)
+
+    def others(self) -> dict[str, ClusterStore]:
+        """Return the other clusters that this browser has opened, by name."""
+        known = _bookmarks(self.area, self.app)
+        return {name: self.with_key(one.key) for name, one in known.items() if name != self.name}
+
+    @property
+    def moved_to(self) -> str:
+        """The key of the link to which this device has moved from here, or ""."""
+        bookmark = self.find_bookmark()
+        return "" if bookmark is None else bookmark.moved_to
+
+    def newest_key(self) -> str:
+        """Return the key at the end of all moves from here."""
+        store, seen = self, set()
+        while store.key not in seen and (key := store.moved_to):
+            seen.add(store.key)
+            store = self.with_key(key)
+        return store.key
+
+    def earlier(self) -> list[ClusterStore]:
+        """Return the clusters from which this device has moved to this one."""
+        return [one for one in self.others().values() if one.newest_key() == self.key]
+
+    def move_to(self, new: ClusterStore, now: float, *, hide: bool = False) -> None:
+        """Let `new` take this cluster's place. Raises `StorageFull`.
+
+        This deletes nothing, because the browser may not have written the new bookmark to disk yet.
+
+        :param hide: stop listing this cluster separately, unless it has a version set aside
+        """
+        old = self.find_bookmark() or Bookmark(self.key, 0)
+        hide = (hide or old.is_hidden) and not keys_under(self.area, self.item_key(OLD_VERSIONS))
+        if new.find_bookmark() is None:
+            new.save_bookmark(now, old.title)
+        self._write_bookmark(Bookmark(self.key, 0, old.title, new.key, hide))
+
+
+class PendingChangeStore:
+    """The node's `QueueStorage`: pending changes, kept in local storage.
+
+    They belong to the cluster rather than the member. If the member is removed and the window
+    rejoins, the new member sends them.
+
+    If local storage is full, a new change goes into `tab_area`, which has its own quota and lasts
+    until the tab is closed. If that is full as well, the change is kept in memory.
+
+    :param tab_area: the tab's `sessionStorage`
+    :param on_fragile: called with whether any changes are missing from local storage
+    """
+
+    def __init__(
+        self, store: ClusterStore, tab_area: Area, on_fragile: Callable[[bool], None]
+    ) -> None:
+        self._area = store.area
+        self._tab_area = tab_area
+        self._prefix = store.item_key(_QUEUE)
+        self._on_fragile = on_fragile
+        self._fragile: set[int] = set()
+
+    def items(self) -> Iterable[tuple[int, bytes]]:
+        """Return all changes by number. Those of the tab move to local storage if they fit."""
+        found, of_tab = self._read(self._area), self._read(self._tab_area)
+        # Another tab may have given their numbers to its own changes meanwhile.
+        shift = max(*found, *of_tab) + 1 if found.keys() & of_tab.keys() else 0
+        for number, record in of_tab.items():
+            self._tab_area.removeItem(f"{self._prefix}{number}")
+            self[number + shift] = found[number + shift] = record
+        return found.items()
+
+    def move_to(self, other: PendingChangeStore) -> None:
+        """Append all changes to those of another cluster, as far as they fit. Idempotent."""
+        known = dict(other.items())
+        for place, (number, record) in enumerate(sorted(self.items()), max(known, default=0) + 1):
+            key, text = f"{other._prefix}{place}", record.decode("latin-1")
+            if record not in known.values() and not _put(self._area, key, text):
+                return
+            del self[number]
+
+    def _read(self, area: Area) -> dict[int, bytes]:
+        found = {}
+        for key in keys_under(area, self._prefix):
+            with suppress(ValueError):  # A damaged change must not keep the page from opening.
+                found[int(key.removeprefix(self._prefix))] = area.getItem(key).encode("latin-1")
+        return found
+
+    def __setitem__(self, number: int, record: bytes) -> None:
+        key, text = f"{self._prefix}{number}", record.decode("latin-1")
+        if _put(self._area, key, text):
+            self._forget_fragile(number)
+        elif not self._area.getItem(key):  # JavaScript's null is not None
+            _put(self._tab_area, key, text)
+            self._fragile.add(number)
+            self._on_fragile(True)
+
+    def __delitem__(self, number: int) -> None:
+        self._area.removeItem(f"{self._prefix}{number}")
+        self._forget_fragile(number)
+
+    def _forget_fragile(self, number: int) -> None:
+        if number in self._fragile:
+            self._tab_area.removeItem(f"{self._prefix}{number}")
+            self._fragile.remove(number)
+            self._on_fragile(bool(self._fragile))
+
+
+def _put(area: Area, key: str, text: str) -> bool:
+    """Store an item; return False if the browser refuses."""
+    try:
+        area.setItem(key, text)
+    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+        return False
+    return True
+
+
+class MemberNames:
+    """Remembers whose device each member is, even while it is away."""
+
+    def __init__(self, store: ClusterStore) -> None:
+        self._store = store
+        self._names = store.load(_NAMES, dict[str, str])
+
+    def learn(self, names: Mapping[str, str]) -> None:
+        """Remember the names of these members' people."""
+        if names.items() <= self._names.items():
+            return
+        known = {**{key: name for key, name in self._names.items() if key not in names}, **names}
+        self._names = dict(list(known.items())[-MAX_NAMES:])
+        # If there is no space, they are known until the page is closed.
+        self._store.save(_NAMES, self._names)
+
+    def get(self, member: str) -> str | None:
+        """Return the last name of a member's person."""
+        return self._names.get(member)
+
+    def put_into(self, text: str) -> str:
+        """Replace the ids of members in a text by names."""
+        for member, name in self._names.items():
+            if member in text:
+                text = text.replace(f"Device {member}", f"{name}'s device").replace(member, name)
+        return text
+
+
+# --- all clusters of an app -----------------------------------------------------------------------
+
+
+class StoredCluster(NamedTuple):
+    """A cluster of which this browser stores something."""
+
+    name: str
+    bookmark: Bookmark | None
+    size: int  # bytes on disk plus code units of local storage
+
+
+async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
+    """Return all stored clusters of `app`, the last used one first. Reads all of their data.
+
+    :raises StorageError: the browser refuses to list its databases
+    """
+    bookmarks = _bookmarks(area, app)
+    on_disk = await indexeddb.usage(browser, app)
+    found = [
+        StoredCluster(
+            name,
+            bookmarks.get(name),
+            on_disk.get(name, 0)
+            + usage(area, cluster_prefix(app, name))
+            + usage(area, _BOOKMARK.format(app=app, name=name)),
+        )
+        for name in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
+        if not (name in bookmarks and bookmarks[name].is_hidden)
+    ]
+    return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))
+
+
+def last_bookmark(area: Area, app: str) -> Bookmark | None:
+    """Return the bookmark of the cluster that was opened last, or None. No old link counts."""
+    current = [one for one in _bookmarks(area, app).values() if not one.moved_to]
+    return max(current, key=lambda one: one.used, default=None)
+
+
+async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
+    """Remove all that this browser stores about a cluster. If interrupted, call it again.
+
+    :raises StorageError: the browser refuses, or another tab uses the data
+    """
+    for earlier, bookmark in _bookmarks(area, app).items():
+        if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
+            await delete_cluster(area, browser, app, earlier)
+    localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
+    await indexeddb.clear(browser, app, name)
+    for key in keys_under(area, _SUBMITTED.format(app=app)):
+        with suppress(ValueError):  # It is for a cluster that has no key yet.
+            if cluster_name(key.split("/")[2]) == name:
+                area.removeItem(key)
+    for key in _keys_of(area, app, name):
+        area.removeItem(key)
+
+
+def _keys_of(area: Area, app: str, name: str) -> list[str]:
+    return [key for key in keys_under(area, "raft") if key.split("/")[1:3] == [app, name]]
+
+
+def delete_pending_changes(area: Area, app: str, name: str) -> None:
+    """Remove the `PendingChangeStore` of a cluster from one of their two areas."""
+    for key in keys_under(area, _QUEUE.format(app=app, name=name)):
+        area.removeItem(key)
+
+
+def _bookmarks(area: Area, app: str) -> dict[str, Bookmark]:
+    """Return the bookmarks by cluster name, skipping any that are invalid for their cluster."""
+    prefix, found = _BOOKMARK.format(app=app, name=""), {}
+    for key in keys_under(area, prefix):
+        with suppress(msgspec.MsgspecError, ValueError):
+            bookmark = JsonDecoder(Bookmark).decode(area.getItem(key))
+            if key == prefix + (name := cluster_name(bookmark.key)):
+                found[name] = bookmark
+    return found

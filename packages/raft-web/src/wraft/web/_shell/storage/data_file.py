@@ -1,0 +1,130 @@
+"""An app's state as a JSON file, which people can read, keep, and open as a new cluster.
+
+    {"app": "todo", "state_version": 2, "state": {"todos": {...}, "name": "Shopping"}}
+
+`state` has the fields of the State. If JSON cannot hold them exactly, or the State makes its own
+snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
+key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other file
+opens as a devices-only cluster, so that opening it never uploads private data.
+`now`, `next_timer` and `timers` are those of the `Timeline`, and `people` has names and owners.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Annotated, Any, Final
+
+import msgspec
+
+from wraft.core.interfaces import SnapshotState
+from wraft.core.unstable import (
+    MAX_METADATA_BYTES,
+    Contents,
+    Name,
+    SchemaMismatch,
+    StateDecoder,
+    Timeline,
+    Timer,
+    stored_version,
+)
+from wraft.transport.common import JsonDecoder, Kind
+from wraft.transport.common.unstable.decoding import Count
+from wraft.web._shell.storage.people import PERSON, Listing, people_in
+
+MAX_FILE_BYTES: Final = 128 * 1024 * 1024
+"""Twice the default state quota. A larger file, such as a video, could crash the page."""
+
+_MAX_QUOTED: Final = 100
+"""How many characters of a file an error message quotes."""
+
+
+class BadFile(Exception):
+    """A file cannot be opened. The message is meant for the user."""
+
+
+class _File(msgspec.Struct, frozen=True, omit_defaults=True):
+    app: str
+    state_version: Count
+    kind: Kind = Kind.DEVICES
+    now: Annotated[float, msgspec.Meta(ge=0, le=2**53)] = 0.0
+    next_timer: Count = 1
+    timers: dict[Count, Timer] = {}
+    people: dict[Name, Listing] = {}
+    state: msgspec.Raw = msgspec.Raw()
+    snapshot: bytes | None = None
+
+
+def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
+    """Return the text of a file. Raises what the State's `snapshot` raises."""
+    state, timeline, metadata = contents
+    timers = timeline.now, timeline.next_timer, timeline.timers
+    head = app, stored_version(state), kind, *timers, people_in(metadata)
+    if isinstance(state, SnapshotState):
+        file = _File(*head, snapshot=state.snapshot())
+    elif fields := _exact_json(state):
+        file = _File(*head, state=msgspec.Raw(fields))
+    else:
+        file = _File(*head, snapshot=msgspec.msgpack.encode(state))
+    return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"
+
+
+def _exact_json(state: Any) -> bytes | None:
+    """JSON has no infinite numbers, for example, and no tuples as keys."""
+    with suppress(TypeError, msgspec.MsgspecError):
+        fields = msgspec.json.encode(state)
+        if JsonDecoder(type(state)).decode(fields) == state:
+            return fields
+    return None
+
+
+def decode_file(text: str, app: str, empty: Any) -> Contents:
+    """Parse a file's text, which is untrusted.
+
+    :param empty: a new state of the app, which may be modified
+    :raises BadFile: the file belongs to another app, or is damaged
+    """
+    file = _parse(text)
+    if file.app != app:
+        other = file.app[:_MAX_QUOTED]
+        raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
+    if file.state_version > stored_version(empty):
+        raise BadFile("A newer version of this page saved this file. Reload the page first.")
+    if file.next_timer <= max(file.timers, default=0):
+        raise BadFile("This file is damaged (`next_timer` is too low).")
+    metadata = {person: msgspec.json.encode(entry) for person, entry in file.people.items()}
+    is_too_large = len(msgspec.msgpack.encode(list(metadata.items()))) > MAX_METADATA_BYTES
+    if is_too_large or not all(person.startswith(PERSON) for person in metadata):
+        raise BadFile("This file is damaged (`people` is too long, or has an invalid id).")
+    timeline = Timeline(now=file.now, next_timer=file.next_timer, timers=file.timers)
+    try:
+        return Contents(_decode_state(file, empty), timeline, metadata)
+    except SchemaMismatch as error:
+        raise BadFile(f"This file does not fit this version of the page: {error}.") from error
+    except Exception as error:  # The app's `restore` may raise anything.
+        raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
+
+
+def kind_of_file(text: str) -> Kind:
+    """Return the kind of the cluster that saved a file. Raises `BadFile`."""
+    return _parse(text).kind
+
+
+def _parse(text: str) -> _File:
+    try:
+        file: _File = JsonDecoder(_File).decode(text)
+    except msgspec.DecodeError:
+        raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
+    return file
+
+
+def _decode_state(file: _File, empty: Any) -> Any:
+    if file.snapshot is not None and isinstance(empty, SnapshotState):
+        empty.restore(file.snapshot)
+        return empty
+    decoder = StateDecoder(type(empty), stored_version(empty))
+    if file.snapshot is not None:
+        return decoder.decode(file.snapshot, file.state_version)
+    fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.state_version)
+    state = JsonDecoder(type(empty)).decode(msgspec.json.encode(fields))
+    msgspec.msgpack.encode(state)  # JSON has larger integers than a snapshot.
+    return state

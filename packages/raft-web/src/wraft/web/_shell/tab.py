@@ -1,0 +1,283 @@
+"""Runs a member in this tab, for the shell and for `wraft.web.join`.
+
+This module provides what a member needs from the browser, regardless of who owns the page.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager, suppress
+from enum import Enum, auto
+from functools import partial
+from typing import Any, Final
+
+from js import BroadcastChannel, window
+from pyodide.ffi import create_proxy
+
+from wraft.core.errors import StorageInUse
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.localstorage import MemberLock, local_area, lock_member
+from wraft.transport.common import ConnectionSettings, Durability, ViewKey
+from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
+from wraft.transport.webrtc.browser import BrowserTransport
+from wraft.web._shell.document import Document
+from wraft.web._shell.member_runner import MemberRunner
+from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.page.urls import introducer_urls
+from wraft.web._shell.session import Session
+from wraft.web._shell.storage.cluster_store import ClusterStore, last_bookmark
+from wraft.web._shell.viewing import Viewing
+from wraft.web.app import Page
+
+POLL_INTERVAL: Final = 1.0  # seconds
+HIDDEN_POLL_INTERVAL: Final = 5.0
+"""Seconds in a hidden window. Nobody sees it, and each poll takes power."""
+
+TRANSPORT_SETTINGS: Final = ConnectionSettings(ping_interval=2.0)
+"""Each ping wakes an idle page, which takes power."""
+
+
+class Ending(Enum):
+    """Why a member has stopped."""
+
+    STOPPED = auto()  # the user or the app asked for it
+    MOVED = auto()  # another tab has taken over
+    RESTART = auto()  # its data was changed for a new start, with `Tab.newest_key`
+
+
+class Listeners:
+    """Event listeners that end together."""
+
+    def __init__(self) -> None:
+        self._added: list[tuple[Any, str, Any]] = []
+
+    def add(self, target: Any, kind: str, handler: Callable[[Any], object]) -> None:
+        """Call `handler` with each event of this kind, until `clear`."""
+        proxy = create_proxy(handler)
+        target.addEventListener(kind, proxy)
+        self._added.append((target, kind, proxy))
+
+    def clear(self) -> None:
+        """Remove all listeners. Do not call it from one of them."""
+        for target, kind, proxy in self._added:
+            target.removeEventListener(kind, proxy)
+            proxy.destroy()
+        self._added.clear()
+
+
+class Tab:
+    """Runs one member at a time, between `open` and `close`."""
+
+    def __init__(self, document: Document) -> None:
+        self.runner: MemberRunner | None = None
+        self.viewing: Viewing | None = None
+        self.listeners = Listeners()
+        self.other_tabs: OtherTabs
+        """Coordination with the tabs that have the cluster last passed to `run`."""
+        self._document = document
+        self._has_moved = False
+        self._on_poll: Callable[[], None]
+        self._next_poll: asyncio.TimerHandle
+
+    @property
+    def session(self) -> Session | None:
+        """The member's session, while one is running."""
+        return None if self.runner is None else self.runner.session
+
+    def open(self, *, on_poll: Callable[[], None] = lambda: None) -> None:
+        """Listen to the page's events.
+
+        :param on_poll: called about once a second while a member runs
+        """
+        self._on_poll = on_poll
+        # Firefox may silently abort the first listener of a closing tab. The second one then does
+        # the work, which is idempotent.
+        for _ in range(2):
+            self.listeners.add(window, "pagehide", self._on_page_hide)
+        self.listeners.add(window.document, "visibilitychange", self._on_visibility_change)
+        self._poll()
+
+    def close(self) -> None:
+        """Leave nothing behind in the page. Call it after `run` has ended."""
+        self._next_poll.cancel()
+        self.listeners.clear()
+        if hasattr(self, "other_tabs"):  # Without any storage, `run` ends before it makes them.
+            self.other_tabs.close()
+
+    async def run(
+        self,
+        page: Page,
+        key: str,
+        route: str,
+        *,
+        bootstrap: bool,
+        entered: Callable[[], None],
+        take_over: bool = False,
+    ) -> Ending:
+        """Run a member of the cluster until it stops. See `MemberRunner.run`.
+
+        :param take_over: see `OtherTabs.take_over`
+        :raises StorageInUse: another tab runs the member
+        """
+        settings = self._document.settings
+        store = ClusterStore(local_area(), this_browser(), settings.name, key)
+        self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab)
+        # Lock the cluster before looking for a journal. Otherwise two tabs that open concurrently
+        # would both find none, and both create one.
+        if take_over:
+            # Each tab has a cache of local storage, so a thawed one could overwrite that journal.
+            lock = await self.other_tabs.take_over(steal=store.durability is Durability.DISK)
+        else:
+            lock = await self.other_tabs.lock()
+        try:
+            token = self._token()
+            self.runner = MemberRunner(
+                self._document,
+                page,
+                store,
+                route,
+                connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
+                connect_keepers=partial(BrowserKeeperTransport, token=token),
+                platform=BrowserPlatform(),
+            )
+            running = asyncio.ensure_future(self.runner.run(bootstrap=bootstrap, entered=entered))
+            lock.on_stolen = partial(self._abandon, self.runner, running)
+            if await running:
+                return Ending.RESTART
+        except asyncio.CancelledError:
+            if not self._has_moved:
+                raise
+        finally:
+            self.runner = None
+            lock.release()
+        return Ending.MOVED if self._has_moved else Ending.STOPPED
+
+    async def view(self, page: Page, key: ViewKey, route: str) -> None:
+        """Show the data of a view-only link until the page is closed."""
+        keepers = introducer_urls(self._document.settings.keepers, self._document.address)
+        self.viewing = Viewing(self._document, page, key, route, local_area)
+        await self.viewing.run(keepers, BrowserPlatform(), self._token())
+
+    def newest_key(self, key: str) -> str:
+        """Return this key, or that of the new link to which this device has moved from it."""
+        name = self._document.settings.name
+        return ClusterStore(local_area(), this_browser(), name, key).newest_key()
+
+    def _leave_to_other_tab(self) -> None:
+        if self.runner is not None:
+            self._has_moved = True
+            self.runner.stop()
+
+    def _abandon(self, runner: MemberRunner, running: asyncio.Future[bool]) -> None:
+        """Another tab runs the member already, so do not even finish what the user has decided."""
+        self._has_moved = True
+        runner.abandon()
+        running.cancel()
+
+    def _poll(self) -> None:
+        if self.session is not None:
+            self.session.poll()
+            self._on_poll()
+        if self.viewing is not None:
+            self.viewing.poll()
+        self._document.flush()
+        interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
+        self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)
+
+    def _on_visibility_change(self, _event: Any) -> None:
+        if not self._document.is_hidden():
+            self._next_poll.cancel()
+            self._poll()
+
+    def _on_page_hide(self, _event: Any) -> None:
+        if self.runner is not None:
+            self.runner.on_page_close()
+
+    def _token(self) -> Callable[[], Awaitable[str]] | None:
+        """Return what gets a token for the introducers, if they need one."""
+        document, url = self._document, self._document.settings.token_url
+
+        async def fetch() -> str:
+            options = document.js_object(cache="no-store", credentials="include")
+            response = await window.fetch(url, options)
+            return str(await response.text()).strip() if response.ok else ""
+
+        return fetch if url else None
+
+
+# --- other tabs -----------------------------------------------------------------------------------
+
+_FIRST: Final = "0" * 16
+"""The lock has the form of a member's, and no cluster has this name."""
+_RELEASE: Final = "release"
+_ATTEMPTS: Final = 50
+_ATTEMPTS_BEFORE_STEALING: Final = 20
+_INTERVAL: Final = 0.1
+"""Seconds between two attempts. The other tab needs a moment to store everything."""
+
+
+class OtherTabs:
+    """Hands a cluster over between this browser's tabs, since only one may run its member.
+
+    :param name: the cluster name
+    :param release: called when another tab wants to take over; must stop the member and unlock
+    """
+
+    def __init__(self, app: str, name: str, release: Callable[[], None]) -> None:
+        self._names = (app, name, name)  # those of a member with the cluster name
+        self._channel = BroadcastChannel.new(f"raft-web/{app}/{name}")
+        self._listeners = Listeners()
+        self._listeners.add(self._channel, "message", lambda _event: release())
+
+    async def lock(self) -> MemberLock:
+        """Lock the cluster for this tab.
+
+        :raises StorageInUse: another tab has it
+        """
+        # A lock that was just released is free a moment later.
+        return await _lock_soon(self._names, attempts=2) or await lock_member(*self._names)
+
+    async def take_over(self, *, steal: bool) -> MemberLock:
+        """Lock the cluster for this tab. If another tab has it, ask that one to stop.
+
+        :param steal: take the lock from a tab that does not stop, for example a frozen one
+        :raises StorageInUse: the other tab does not stop, and `steal` is false
+        """
+        for _ in range(_ATTEMPTS_BEFORE_STEALING if steal else _ATTEMPTS):
+            with suppress(StorageInUse):
+                return await lock_member(*self._names)
+            self._channel.postMessage(_RELEASE)
+            await asyncio.sleep(_INTERVAL)
+        return await lock_member(*self._names, steal=steal)
+
+    def close(self) -> None:
+        """Stop listening to the other tabs."""
+        self._channel.close()
+        self._listeners.clear()
+
+
+@asynccontextmanager
+async def last_or_new(settings: Settings) -> AsyncIterator[tuple[str, bool, Callable[[], None]]]:
+    """Choose the cluster for a page without a link: the one used last, or else a new one.
+
+    Other tabs wait meanwhile, so that two that open concurrently do not both create a cluster.
+
+    :returns: its key, whether it is new, and a function that lets the other tabs continue
+    """
+    lock = await _lock_soon((settings.name, _FIRST, _FIRST))
+    release = lock.release if lock else lambda: None
+    try:
+        last = last_bookmark(local_area(), settings.name)
+        yield settings.new_key() if last is None else last.key, last is None, release
+    finally:
+        release()
+
+
+async def _lock_soon(names: tuple[str, str, str], attempts: int = _ATTEMPTS) -> MemberLock | None:
+    for _ in range(attempts):
+        try:
+            return await lock_member(*names)
+        except StorageInUse:
+            await asyncio.sleep(_INTERVAL)
+    return None

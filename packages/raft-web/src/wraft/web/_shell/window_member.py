@@ -1,0 +1,307 @@
+"""The room that an app gets from the shell."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from itertools import islice
+from math import ceil
+from typing import TYPE_CHECKING, Any, Final, cast
+
+from wraft.core import CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
+from wraft.core.unstable import Guess
+from wraft.web._shell.page.errors import failed_write, obsolete_change
+from wraft.web._shell.page.urls import format_fragment, parse_fragment
+from wraft.web._shell.presence import MARK, PeopleBar
+from wraft.web._view.optimistic import OptimisticState
+from wraft.web.app import Commands, L
+
+if TYPE_CHECKING:
+    from wraft.core import QueuedCommand
+    from wraft.core.unstable import Contents
+    from wraft.web._shell.document import Document
+    from wraft.web._shell.identity import Identity
+    from wraft.web._shell.storage.cluster_store import ClusterStore
+    from wraft.web.app import Change, Person
+    from wraft.web.internals import Internals
+
+SLOW_AFTER: Final = 0.5
+"""Seconds before the bar reports a pending change. Detection can take twice as long."""
+
+_TICK_MARGIN: Final = 0.005
+"""Seconds by which a countdown's redraw is delayed. Browsers round their clocks, and an early
+redraw would show the old number."""
+
+
+class BaseRoom:
+    """What the rooms of members and of viewers have in common. `wraft.web.Room` documents it.
+
+    :param now: the clock of countdowns
+    """
+
+    def __init__(self, document: Document, key: str, route: str, now: Callable[[], float]) -> None:
+        self.route = route
+        self.confirm = document.dialog.confirm
+        self.refresh = document.refresh_app
+        self.cancel_refresh = document.cancel_refresh
+        self.report = document.report
+        self._document = document
+        self._key = key
+        self._now = now
+        self._locals: dict[object, Any] = {}
+        self._tick: asyncio.TimerHandle | None = None
+
+    def link(self, route: str) -> str:
+        return format_fragment(self._key, route)
+
+    def navigate(self, route: str) -> None:
+        location = self._document.window.location
+        location.hash = self.link(route)
+        self.route = parse_fragment(str(location.hash)).route  # "hashchange" comes only later
+
+    def local(self, kind: Callable[[], L]) -> L:
+        if kind not in self._locals:
+            self._locals[kind] = kind()
+        return cast("L", self._locals[kind])
+
+    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
+        self._document.set_data_title(title or ", ".join(islice(contents, 3)))
+
+    def seconds_until(self, when: float) -> int:
+        left = when - self._now()
+        if left <= 0:
+            return 0
+        loop = asyncio.get_running_loop()
+        changes_at = loop.time() + left - (ceil(left) - 1) + _TICK_MARGIN
+        if self._tick is None or changes_at < self._tick.when():  # One timer for all countdowns.
+            if self._tick is not None:
+                self._tick.cancel()
+            self._tick = loop.call_at(changes_at, self._on_tick)
+        return ceil(left)
+
+    def _on_tick(self) -> None:
+        self._tick = None
+        self.refresh()
+
+
+class WindowMember(BaseRoom):
+    """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
+
+    :param keeps_refused: the app shows refused changes, and discards them
+    """
+
+    can_write = True
+
+    borrowed: Contents | None = None
+    """The state of another device, while this one has none of its own."""
+
+    def __init__(
+        self,
+        document: Document,
+        node: Node[Any],
+        store: ClusterStore,
+        route: str,
+        internals: Internals,
+        *,
+        identity: Identity,
+        keeps_refused: bool = False,
+    ) -> None:
+        super().__init__(document, store.key, route, node.now)
+        self._node = node
+        self._keeps_refused = keeps_refused
+        self._optimistic = OptimisticState()
+        self._refusal: str | None = None
+        """The message about the last refused change, or ""; None before the first change."""
+        self.do: Any = Commands(type(node.state), self.propose)
+        self.internals = internals
+        self.presence = PeopleBar(document, node, store, identity)
+        self.pending = PendingChanges(document, lambda: node.queued)
+        self.discard: Callable[..., None] = node.discard
+        self.submit = node.submit  # no method in between: it is called very often
+        self.submit_many = node.submit_many
+        self.submit_read = node.submit_read
+        self.observe_events = node.observe_events
+
+    @property
+    def state(self) -> Any:
+        return (self.borrowed or self._node).state
+
+    @property
+    def optimistic_state(self) -> Any:
+        return self.optimistic_contents.state
+
+    @property
+    def optimistic_contents(self) -> Contents:
+        base, changes = self.borrowed or self._node.contents, self.changes
+        if self.borrowed is not None:  # It may include those that this device has sent before.
+            changes = [change for change in changes if not change.was_proposed]
+        return self._with_changes(base, changes, self._optimistic)
+
+    def salvage(self) -> Contents:
+        """Return everything that this device has: its whole log, and its pending changes."""
+        if self.borrowed is not None:
+            return self.optimistic_contents
+        base, queued = self._node.salvage()
+        changes = [change for change in queued if not change.is_obsolete]
+        return self._with_changes(base, changes, OptimisticState())
+
+    def _with_changes(
+        self, base: Contents, changes: Sequence[Change], optimistic: OptimisticState
+    ) -> Contents:
+        if not changes:
+            return base
+        now, version = self._node.now(), self.status.state.version
+        guess = partial(Guess, self.presence.people.me.id, now, version, is_owner=self.is_owner)
+        return optimistic.of(base, changes, guess)
+
+    @property
+    def status(self) -> Status:
+        return self._node.status()
+
+    @property
+    def config(self) -> Config:
+        return self._node.config
+
+    @property
+    def changes(self) -> Sequence[QueuedCommand]:
+        return tuple(change for change in self._node.queued if not change.is_obsolete)
+
+    def continue_changes(self) -> None:
+        """Report the failures of changes from before a reload. Call it once the node runs."""
+        for change in self._node.queued:
+            change.done = partial(self._on_earlier_end, change)
+            change.done(None)  # It may have been refused while the node started.
+
+    def _on_earlier_end(self, change: QueuedCommand, _result: object) -> None:
+        """Nothing awaits the change any more, so an unreadable result does not matter."""
+        if change.error is not None and change.is_obsolete:
+            self._node.discard(change)
+            is_unknown = isinstance(change.error, OutcomeUnknown)
+            self._document.messages.show(obsolete_change(change.command, is_unknown=is_unknown))
+        else:
+            self._on_end(change.error)
+
+    def propose(self, command: Any) -> asyncio.Future[Any]:
+        """Replicate `command`. The call starts it.
+
+        :raises RaftError, TypeError: it was not queued, and the user has been told
+        """
+        self._on_propose()
+        future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+
+        def done(outcome: Any) -> None:
+            self._on_end(outcome)
+            if isinstance(outcome, RaftError):
+                if not future.done():
+                    future.set_exception(outcome)
+                    future.exception()  # without this asyncio warns if the app never awaits it
+            elif not future.done():
+                future.set_result(outcome)
+
+        try:
+            sender = self.presence.people.me.id
+            self._node.enqueue(command, done, sender=sender, is_owner=self.is_owner)
+        except (RaftError, TypeError) as error:  # User input, such as a lone surrogate, can do it.
+            self._on_failure(error if isinstance(error, RaftError) else CommandFailed(str(error)))
+            raise  # This ends the handler before it clears or closes the field with the text.
+        self.pending.watch()
+        self.refresh()
+        return future
+
+    def _on_end(self, outcome: Any) -> None:
+        if isinstance(outcome, RaftError):
+            for change in () if self._keeps_refused else self._node.queued:
+                if change.error is outcome:
+                    self._node.discard(change)
+            self._on_failure(outcome)
+
+    def _on_propose(self) -> None:
+        if self._refusal is None:  # Now there is something to keep, so the browser may ask.
+            self._document.request_persistence()
+        elif self._refusal:
+            self._document.messages.dismiss(self._refusal)  # The user has read it.
+        self._refusal = ""
+
+    def _on_failure(self, error: RaftError) -> None:
+        self.refresh()
+        if any(change.error is error for change in self.changes):  # The app shows it.
+            return
+        if isinstance(error, Refused):
+            self._refusal = str(error) or "This is not possible now."
+            self._document.messages.show(self._refusal, "note")
+        else:
+            self._document.messages.show(failed_write(error))
+
+    @property
+    def me(self) -> Person:
+        self.presence.app_asks_who = True
+        return self.presence.people.me
+
+    @property
+    def is_owner(self) -> bool:
+        return self.presence.identity.is_owner
+
+    @property
+    def people(self) -> tuple[Person, ...]:
+        return self.presence.people.others
+
+    def name_of(self, person: str, default: str = "") -> str:
+        if person == (me := self.me).id:
+            return me.name if me.has_name else default or me.name
+        return self.presence.identity.directory.name_of(person, default)
+
+    async def ask_name(self) -> bool:
+        if not self.me.has_name:
+            await self.presence.ask_name()
+        return self.me.has_name
+
+    def set_activity(self, activity: str) -> None:
+        self.presence.people.set_activity(activity)
+
+    def send_message(self, data: bytes, to: str | None = None) -> None:
+        """Send data to all others, or to the devices of one person."""
+        devices = self.presence.people.devices if to else {}
+        members: list[str | None] = [key for key, one in devices.items() if one.person == to]
+        for member in members or [to]:  # A bot is addressed by its member's id.
+            self._node.send_message(data, member)
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+
+        def take(sender: str, data: bytes) -> None:
+            if not data.startswith(MARK):
+                callback(self.presence.people.person_at(sender), data)
+
+        return self._node.observe_messages(take)
+
+
+class PendingChanges:
+    """Notices a change that has been pending for `SLOW_AFTER`, with one timer for all changes.
+
+    :param changes: returns the changes of this window, the newest last
+    """
+
+    def __init__(self, document: Document, changes: Callable[[], Sequence[Change]]) -> None:
+        self.is_slow = False
+        self._document = document
+        self._changes = changes
+        self._watched: Change | None = None
+
+    def watch(self) -> None:
+        """Keep checking the newest change until none is pending."""
+        if self._watched is None:
+            self._check()
+
+    def close(self) -> None:
+        """Stop checking. The member is stopping, so its changes stay pending."""
+        self._changes = tuple
+
+    def _check(self) -> None:
+        waiting = [change for change in self._changes() if change.error is None]
+        is_slow = any(change is self._watched for change in waiting)
+        self._watched = waiting[-1] if waiting else None
+        if waiting:
+            asyncio.get_running_loop().call_later(SLOW_AFTER, self._check)
+        if is_slow != self.is_slow:
+            self.is_slow = is_slow
+            self._document.redraw()

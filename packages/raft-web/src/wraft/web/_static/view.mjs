@@ -1,0 +1,379 @@
+// Shows the elements of wraft.web.html with Preact, and passes their events to wraft.web._view.rendering.
+import { h, render } from "./preact.mjs";
+
+const isBox = ({ type }) => type === "checkbox" || type === "radio";
+
+function valueOf(field) {
+  if (field.type === "checkbox") return field.checked;
+  if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
+  if (field.type === "select-multiple") return [...field.selectedOptions].map((one) => one.value);
+  return field.value?.toWellFormed?.() ?? field.value ?? null;
+}
+
+const modifiersOf = (event) =>
+  ["Control", "Alt", "Shift", "Meta"]
+    .map((name) => (event.getModifierState?.(name) ? `${name}+` : ""))
+    .join("");
+
+// Where to look for a control if `node` goes: around it, and in rows beside its own.
+function surroundings(node, root) {
+  if (node === root) return [root];
+  const rows = [node.nextElementSibling, node.previousElementSibling].filter(
+    (one) => node.matches("li, tr, [role=none]") && one,
+  );
+  return [node, ...rows, ...surroundings(node.parentNode, root)];
+}
+
+function focusFirst(places) {
+  for (const place of places.filter((one) => one.isConnected)) {
+    for (const control of place.querySelectorAll("a, button, input, select, textarea")) {
+      if (document.activeElement !== document.body) return;
+      control.focus(); // does nothing if it is hidden or disabled
+    }
+  }
+}
+
+// The browser gives the focus back when a dialog closes.
+function setOpen(dialog, open) {
+  if (!open) return dialog.close();
+  if (dialog.open) return;
+  dialog.showModal();
+  dialog.querySelector("[data-autofocus]")?.focus();
+  dialog.scrollTop = 0;
+}
+
+function fieldsOf(form, submitter) {
+  const counts = (field) =>
+    field.matches("button, [type=submit]")
+      ? field === submitter
+      : field.matches("input, select, textarea") && (field.type !== "radio" || field.checked);
+  const values = new Map();
+  for (const field of [...form.elements].filter((one) => one.name && counts(one))) {
+    if (field.type === "checkbox" && field.hasAttribute("value")) {
+      values.set(field.name, [values.get(field.name) ?? [], field.checked ? field.value : []].flat());
+    } else values.set(field.name, valueOf(field));
+  }
+  return Object.fromEntries(values);
+}
+
+// Preact would overwrite what the user types. So `value` and `checked` of fields are set here.
+// For each field: which of the two, what the view has `given`, and what it showed before any edit.
+const fields = new WeakMap();
+
+// A `select` with `multiple` has no property for all chosen values, so it gets this one.
+const CHOICES = {
+  configurable: true,
+  get() {
+    return JSON.stringify(valueOf(this).sort());
+  },
+  set(json) {
+    const values = JSON.parse(json);
+    for (const option of this.options) option.selected = values.includes(option.value);
+  },
+};
+
+function fill(dom, force) {
+  const field = fields.get(dom);
+  if (!field) return;
+  const { name, given, unedited } = field;
+  if (dom[name] !== given) {
+    if (dom[name] !== unedited && !force) return;
+    const { selectionStart, selectionEnd, value } = dom;
+    dom[name] = given;
+    if (value && selectionStart != null && dom.matches(":focus")) {
+      dom.setSelectionRange(selectionStart, selectionEnd);
+    }
+  }
+  field.unedited = dom[name];
+}
+
+// The possible outcomes of submitting a form.
+function submission(form) {
+  const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map((dom) => {
+    const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
+    return { dom, name, sent: dom[name] };
+  });
+  return {
+    reset() {
+      HTMLFormElement.prototype.reset.call(form);
+      for (const field of form.elements) fill(field, true); // also those that the handler has drawn
+      for (const part of parts) part.fresh = part.dom[part.name];
+    },
+    undo() {
+      const unedited = parts.filter(({ dom, name, fresh }) => dom[name] === fresh);
+      for (const { dom, name, sent } of unedited) dom[name] = sent;
+    },
+    // Returns false if nobody can edit the field.
+    complain(name, text) {
+      const field = [...form.elements].find((one) => one.name === name);
+      field.setCustomValidity(text);
+      for (const kind of ["input", "focusout"]) {
+        field.addEventListener(kind, () => field.setCustomValidity(""), { once: true });
+      }
+      return !field.reportValidity();
+    },
+  };
+}
+
+// The rows of a `grouped` list are in groups, which the browser skips while they are out of sight.
+// Preact cannot move a node to another parent, so each row is a root of its own, placed here.
+const GROUP_SIZE = 32; // rows; a group is split when it has twice as many
+const lists = new WeakMap(); // the rows of each list
+
+function createGroup() {
+  const group = Object.assign(document.createElement("div"), { role: "none" });
+  // The clip margin leaves room for bullets and focus rings.
+  group.style = `content-visibility: auto; overflow-clip-margin: 3rem;
+    display: inherit; flex-direction: inherit; gap: inherit`;
+  return group;
+}
+
+function moveRow(row, group, next) {
+  if (row.isConnected && group.moveBefore) group.moveBefore(row, next);
+  else group.insertBefore(row, next);
+}
+
+function balanceGroups(list) {
+  for (let group = list.firstChild, next; group; group = next) {
+    const rows = group.childElementCount < 2 * GROUP_SIZE ? [] : [...group.children];
+    while (rows.length >= 2 * GROUP_SIZE) {
+      group.after(createGroup());
+      for (const row of rows.splice(-GROUP_SIZE)) moveRow(row, group.nextSibling, null);
+    }
+    next = group.nextSibling;
+    if (!group.firstChild) group.remove();
+    const estimate = `calc(${group.childElementCount} * var(--row-height, 3rem))`;
+    group.style.containIntrinsicBlockSize = `auto ${estimate}`;
+  }
+}
+
+function drawRows(list, nodes, child) {
+  const rows = lists.get(list) ?? [];
+  // Most changes leave nearly all rows at both ends as they are.
+  let [start, end, oldEnd] = [0, nodes.length, rows.length];
+  while (start < end && rows[start]?.node === nodes[start]) start++;
+  while (start < Math.min(end, oldEnd) && rows[oldEnd - 1].node === nodes[end - 1]) end--, oldEnd--;
+  const old = rows.slice(start, oldEnd).map((row, index) => Object.assign(row, { index }));
+  const byKey = new Map(old.map((row) => [row.node.key, row]));
+  const drawn = nodes.slice(start, end).map((node) => {
+    const row = byKey.get(node.key) ?? { root: document.createElement("div") };
+    byKey.delete(node.key);
+    render(child((row.node = node)), row.root);
+    return row.root.firstChild ? Object.assign(row, { dom: row.root.firstChild, index: -1 }) : row;
+  });
+  const staying = new Set(drawn);
+  for (const row of old) if (!staying.has(row)) row.dom.remove();
+  let previous = rows[start - 1]?.dom;
+  let last = -1; // the old index of the last row that has stayed in place
+  for (const [place, { dom, index }] of drawn.entries()) {
+    // If the next row came before this one, it is enough to move this one.
+    const next = drawn[place + 1]?.index;
+    if (last < index && !(last < next && next < index)) last = index;
+    else {
+      const group = previous?.parentNode ?? list.firstChild ?? list.appendChild(createGroup());
+      moveRow(dom, group, previous ? previous.nextSibling : group.firstChild);
+    }
+    previous = dom;
+  }
+  lists.set(list, rows.slice(0, start).concat(drawn, rows.slice(oldEnd)));
+  // Not otherwise: a library that drags a row may have emptied its group for a moment.
+  if (drawn.length || old.length) balanceGroups(list);
+}
+
+// A browser's translation replaces text nodes, and Preact would keep updating the detached ones.
+// So each element with text gets the property `wraftChildren`, which changes whenever its children
+// do. Preact sets it before it changes them, which is the moment to put its own nodes back.
+const SVG_TEXT = /^(text|title|tspan)$/; // there Preact would make the property an attribute
+const ownNodes = new WeakMap();
+const changing = new Set();
+
+function undoTranslation(dom) {
+  const nodes = ownNodes.get(dom);
+  if (nodes?.some((one) => one instanceof Text && one.parentNode !== dom)) dom.replaceChildren(...nodes);
+  changing.add(dom);
+}
+
+function noteOwnNodes() {
+  for (const dom of changing) {
+    const nodes = []; // `childNodes` is slower
+    for (let node = dom.firstChild; node; node = node.nextSibling) nodes.push(node);
+    ownNodes.set(dom, nodes);
+  }
+  changing.clear();
+}
+
+Object.defineProperty(HTMLElement.prototype, "wraftChildren", {
+  configurable: true,
+  set() {
+    undoTranslation(this);
+  },
+});
+
+const hasText = (node) => typeof node === "string" || (Array.isArray(node) && node.some(hasText));
+
+function outline(node) {
+  if (Array.isArray(node)) return `[${node.map(outline).join("\0")}]`;
+  return node?.tag ? `<${node.tag} ${node.key} ${node.props.name}>` : node == null ? "" : `"${node}`;
+}
+
+// If a click removes a row, the next row slides under the pointer. The second half of a double
+// click was not meant for it. Not every browser counts taps in `detail`, so those are timed here.
+const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
+let lastClick;
+let isTouch;
+
+const notePointer = ({ pointerType }) => (isTouch = pointerType === "touch");
+
+function ignoreStrayClick(event) {
+  const { target, detail, timeStamp, x, y } = event;
+  const first = lastClick;
+  lastClick = { row: target.closest("li, tr"), timeStamp, x, y };
+  if (!first?.row || first.row.isConnected) return;
+  const isSoon = timeStamp - first.timeStamp < DOUBLE_TAP.milliseconds;
+  const isNear = Math.hypot(x - first.x, y - first.y) < DOUBLE_TAP.pixels;
+  if (detail > 1 || (detail && isTouch && isSoon && isNear)) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
+// Returns the function that takes the JSON of `wraft.web._view.rendering.Encoder`.
+export function mount(root, onEvent) {
+  const known = new Map(); // elements by id
+  const focused = new WeakMap(); // the last `autofocus` of each DOM node
+  let afterDrawing; // a list while Preact draws
+  let typedIn; // the field whose handler runs
+  let composing; // the field in which an input method is open
+
+  const resolve = (node) => {
+    if (typeof node === "number") return known.get(node);
+    if (Array.isArray(node)) return node.map(resolve);
+    if (node?.tag) node.children = node.children.map(resolve);
+    if (node?.id) known.set(node.id, node);
+    return node;
+  };
+
+  // Preact skips only a component that it has seen before, so each element with a key is one.
+  const Keyed = ({ node }) => make(node);
+
+  const child = (node) => {
+    if (Array.isArray(node)) return node.map(child);
+    if (!node?.tag) return node;
+    return node.key == null ? make(node) : (node.vnode ??= h(Keyed, { key: node.key, node }));
+  };
+
+  function make(node) {
+    const { autofocus, grouped, modal, ...props } = node.props;
+    if (autofocus) props["data-autofocus"] = ""; // for last_view.js
+    const events = node.events ?? {};
+    if ("paste" in events) props["data-paste"] = ""; // likewise
+    for (const [kind, how] of Object.entries(events)) {
+      if (kind === "mount") continue;
+      props[kind === "key" ? "onKeyDown" : `on${kind}`] = (event) => handle(node, kind, how, event);
+    }
+    // The event "close" comes a frame after Escape, and a drawing in between would open it again.
+    if (modal !== undefined && props.onclose) {
+      const closed = props.onclose;
+      props.oncancel ??= (event) => event.target === event.currentTarget && closed(event);
+      props.onclose = (event) => event.target.open || closed(event);
+    }
+    const name = isBox(props) ? "checked" : "value";
+    const isField = /^(input|select|textarea)$/.test(node.tag);
+    const given = name === "checked" ? props.checked : props.value;
+    if (isField) delete props[name];
+    if (isBox(props) && "value" in props) props.defaultValue = props.value; // Preact omits "on"
+    // Otherwise Preact reuses one field as another, along with the text typed into it.
+    if (isField && props.name) props.key = `${props.name} ${props.defaultValue}`;
+    if (hasText(node.children) && !SVG_TEXT.test(node.tag)) {
+      props.wraftChildren = outline(node.children);
+    }
+    if (grouped) Object.assign(props, { key: "grouped", role: props.role ?? "list" });
+    if (isField || grouped || autofocus !== undefined || modal !== undefined || "mount" in events) {
+      props.ref = (dom) => {
+        if (!dom) return;
+        if (grouped) drawRows(dom, node.children.flat(Infinity).filter(Boolean), child);
+        // A list's value also changes with its options, which is not an edit.
+        if (isField) give(dom, name, given, node.tag === "select" && "change" in events);
+        if (!focused.has(dom) && "mount" in events) {
+          afterDrawing.push(() => onEvent(node.id, "mount", "null", dom));
+        }
+        if (autofocus && autofocus !== focused.get(dom)) afterDrawing.push(() => dom.focus());
+        focused.set(dom, autofocus);
+        if (modal !== undefined) afterDrawing.push(() => setOpen(dom, modal));
+      };
+    }
+    return h(node.tag, props, grouped ? null : node.children.map(child));
+  }
+
+  function give(dom, name, value, force) {
+    if (value === undefined) return void fields.delete(dom);
+    if (dom.type === "select-multiple") {
+      name = "choices";
+      value = JSON.stringify([value].flat().map(String).sort());
+      Object.defineProperty(dom, name, CHOICES);
+    }
+    const given = name === "checked" ? Boolean(value) : String(value);
+    const before = fields.get(dom);
+    fields.set(dom, { name, given, unedited: before ? before.unedited : dom[name] });
+    if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
+  }
+
+  root.addEventListener("pointerdown", notePointer, { capture: true });
+  root.addEventListener("click", ignoreStrayClick, { capture: true });
+  root.addEventListener("compositionstart", ({ target }) => (composing = target));
+  root.addEventListener("compositionend", () => (composing = undefined));
+
+  function handle(node, kind, how, event) {
+    if (afterDrawing) return; // "blur" or "change" of a field that is being removed or moved
+    const { target, currentTarget } = event;
+    let value = null;
+    let form;
+    let delivered = []; // the fields whose edits the app gets now
+    if (kind === "key") {
+      value = [modifiersOf(event) + event.key, event.key].find((key) => how.includes(key));
+      // Safari sends the key that ends an input method after its end, with this code.
+      if (!value || event.isComposing || event.keyCode === 229) return;
+      event.preventDefault();
+    } else if (kind === "submit") {
+      event.preventDefault();
+      value = fieldsOf(currentTarget, event.submitter);
+      form = submission(currentTarget);
+    } else if (kind === "change" || kind === "input") {
+      value = valueOf(target);
+      const all = target.type === "radio" ? root.querySelectorAll("input") : [];
+      const group = [...all].filter((one) => one.name === target.name);
+      if (kind === "change") delivered = [target, ...group];
+    }
+    typedIn = target;
+    const failed = onEvent(node.id, kind, JSON.stringify(value), event, form);
+    typedIn = undefined;
+    // What the user has typed stays, but a rejected choice must not look saved.
+    if (!failed) form?.reset();
+    else if (!isBox(target) && !target.matches("select")) return;
+    for (const field of delivered) fill(field, true);
+  }
+
+  render(null, root); // forgets an earlier page
+  ownNodes.delete(root);
+  root.replaceChildren(); // Preact would adopt the nodes of last_view.js
+  return function show(json) {
+    const [freed, nodes] = JSON.parse(json);
+    for (const id of freed) known.delete(id);
+    const active = document.activeElement;
+    const usesKeys = root.contains(active) && active.matches(":focus-visible");
+    const around = usesKeys ? surroundings(active, root) : [];
+    const then = (afterDrawing = []);
+    try {
+      const view = resolve(nodes);
+      if (hasText(view) || ownNodes.has(root)) undoTranslation(root);
+      render(child(view), root);
+      // Without `moveBefore`, a node that moves loses the focus.
+      if (active !== document.activeElement) active?.focus({ preventScroll: true });
+    } finally {
+      afterDrawing = undefined;
+      noteOwnNodes();
+    }
+    for (const step of then) step();
+    if (!active?.isConnected) focusFirst(around);
+  };
+}

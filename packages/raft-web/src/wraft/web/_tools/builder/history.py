@@ -1,0 +1,152 @@
+"""Finds the releases that an app has lost, for example to `git revert`, and restores them.
+
+Any release that was committed or built may have been deployed, so stored data may need it.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+from collections.abc import Mapping, Sequence
+from fnmatch import fnmatch
+from pathlib import Path
+from typing import Final
+
+from wraft.core.unstable import RELEASE_NAME, RELEASES
+from wraft.transport.common import JsonDecoder
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.project import App
+
+RECORD: Final = "releases.json"
+"""The file next to an app's page that has the files of its releases, by their paths in `src`."""
+
+_DISCARDED: Final = "discarded.txt"
+_FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")
+
+
+def record_of(app: App) -> str:
+    """Return the content of `RECORD`."""
+    source = app.folder / "src"
+    paths = {path.relative_to(source).as_posix(): path for path in sorted(source.rglob("*.py"))}
+    return json.dumps(
+        {one: paths[one].read_text("utf-8") for one in filter(_FILE.fullmatch, paths)}
+    )
+
+
+def check_history(app: App, site: Path, say: Say) -> None:
+    """:raises BuildError: the app lacks a release that git or this site has"""
+    for place, option, lost in (
+        ("the git history", "", _lost_in_git(app, say)),
+        (site, f" --from {site}", _lost_in_site(app, site)),
+    ):
+        if names := " ".join(sorted({name.split("/")[2] for name in lost})):
+            raise BuildError(
+                f"{app.name} lacks releases that {place} has, so it could not open data that uses "
+                f"them. To restore them, run `{release_command(app)}{option}`. Only if they were "
+                f"never deployed, add `--discard {names}`"
+            )
+
+
+def release_command(app: App) -> str:
+    """Return the command that releases this app from the current folder."""
+    folder, here = app.folder.resolve(), Path.cwd()
+    path = folder.relative_to(here) if folder.is_relative_to(here) else folder
+    return f"wraft web release {path}".removesuffix(" .")
+
+
+def restore(app: App, sites: Sequence[Path], discard: Sequence[str], say: Say) -> None:
+    """Restore lost releases from git and these sites, then discard those that match a pattern."""
+    source, lost = app.folder / "src", _lost_in_git(app, say)
+    for site in sites:
+        if not (site.is_file() or (site / app.name / RECORD).is_file()):
+            raise BuildError(f"--from {site}: neither a site of {app.name} nor its {RECORD}")
+        lost |= _lost_in_site(app, site)
+    write_files(source, lost)
+    for name in sorted({name.split("/")[2] for name in lost}):
+        say(f"restored {name} of {app.name}")
+    for pattern in discard:
+        copies = [one.parent for one in sorted(source.glob(f"*/{RELEASES}/*/__init__.py"))]
+        if not (copies := [one for one in copies if fnmatch(one.name, pattern)]):
+            raise BuildError(f"--discard {pattern}: {app.name} has no release with this name")
+        for copy in copies:
+            names = sorted({*_discarded(copy.parent), copy.name})
+            write_files(copy.parent, {_DISCARDED: "\n".join(names) + "\n"})
+            shutil.rmtree(copy)
+            say(f"discarded {copy.name} of {app.name}")
+
+
+def add_release(copy: Path, files: Mapping[str, str]) -> None:
+    """Write a release. If the same one was once discarded, it is protected again."""
+    write_files(copy, files)
+    if copy.name in (names := _discarded(copy.parent)):
+        others = "".join(f"{name}\n" for name in names if name != copy.name)
+        write_files(copy.parent, {_DISCARDED: others})
+
+
+def write_files(folder: Path, files: Mapping[str, str]) -> None:
+    """Write texts to their paths in a folder."""
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8", newline="\n")
+
+
+def _discarded(folder: Path) -> list[str]:
+    path = folder / _DISCARDED
+    return (
+        [one[0] for one in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
+    )
+
+
+def _is_lost(app: App, file: str) -> bool:
+    if not (match := _FILE.fullmatch(file)):
+        return False
+    copy = app.folder / "src" / match[1]
+    return not (copy / "__init__.py").exists() and copy.name not in _discarded(copy.parent)
+
+
+def _lost_in_site(app: App, site: Path) -> dict[str, str]:
+    path = site if site.is_file() else site / app.name / RECORD
+    try:
+        files = JsonDecoder(dict[str, str]).decode(path.read_bytes()) if path.is_file() else {}
+    except ValueError as error:
+        raise BuildError(f"{path} is not a {RECORD} that a build wrote: {error}") from error
+    return {name: text for name, text in files.items() if _is_lost(app, name)}
+
+
+def _lost_in_git(app: App, say: Say) -> dict[str, str]:
+    """Search only the ancestors of HEAD, because other branches may never be merged."""
+    source = app.folder.resolve() / "src"
+    root = next((folder for folder in source.parents if (folder / ".git").exists()), None)
+    if root is None:
+        return {}
+
+    def is_ours(folder: Path, name: str) -> bool:
+        """Whether a file is in this app, or where its package was before the app was moved."""
+        package = name.partition("/")[0]
+        return folder == source or (
+            (source / package).is_dir() and not any((folder / package).glob("*.py"))
+        )
+
+    def git(arguments: str, *paths: str) -> str:
+        command = ["git", "-c", "core.quotePath=false", *arguments.split(), *paths]
+        return subprocess.check_output(command, cwd=root, encoding="utf-8")  # noqa: S603 - no shell
+
+    try:
+        if git("rev-parse --is-shallow-repository").strip() == "true":
+            say("warning: a shallow clone can hide a lost release: run `git fetch --unshallow`")
+        log = git(
+            "log --full-history --topo-order --root -m --no-renames --no-follow --diff-filter=AM "
+            f"--name-only --format=%x00%H --ignore-missing HEAD -- */{RELEASES}/*"
+        )
+        lost = {}
+        for commit, *paths in map(str.splitlines, reversed(log.split("\0")[1:])):
+            for path in paths:
+                folder, _, name = f"./{path}".rpartition("/src/")
+                if _is_lost(app, name) and is_ours(root / folder / "src", name):
+                    lost[name] = f"{commit}:{path}"
+        return {name: git("show", blob) for name, blob in lost.items()}
+    except (OSError, subprocess.CalledProcessError) as error:
+        say(f"warning: the git history was not searched for lost releases: {error}")
+        return {}

@@ -1,0 +1,99 @@
+"""The steps that import the app: making or checking its release, and drawing its empty view.
+
+The app's code runs in another process: `python -m wraft.web._tools.builder.inspection`.
+"""
+
+from __future__ import annotations
+
+import io
+import pkgutil
+import subprocess
+import sys
+from functools import partial
+from html import escape
+from pathlib import Path
+from typing import Final, cast
+
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.project import App, read_app
+from wraft.web._tools.builder.releases import Mode, make_release
+from wraft.web.html import Element, Node
+
+_VOID: Final = frozenset({"area", "br", "col", "hr", "img", "input", "source", "track", "wbr"})
+_NEEDS_A_BROWSER: Final = ("No module named 'js'", "No module named 'pyodide'")
+
+
+def release_app(app: App, say: Say, mode: Mode = "release") -> None:
+    """Run `make_release`.
+
+    :raises BuildError: the release fails its checks, or the app cannot be imported
+    """
+    process = _run(mode, app)
+    for line in process.stdout.splitlines():
+        say(line)
+    if process.returncode:
+        verb = "built" if mode == "check" else "released"
+        raise BuildError(f"{app.name} cannot be {verb}. {process.stderr.strip()}")
+
+
+def empty_view(app: App, say: Say) -> str:
+    """Return the HTML of an empty state, which `_static/last_view.js` shows until Python runs."""
+    process = _run("draw", app)
+    reason = process.stderr.strip().rpartition("\n")[2]
+    if process.returncode and not reason.endswith(_NEEDS_A_BROWSER):
+        say(
+            f"note: {app.name} will show a progress bar until Python runs, because its view "
+            f"cannot be drawn in advance ({reason})"
+        )
+    return process.stdout
+
+
+def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
+    command = [sys.executable, "-B", "-Xutf8", "-m", __name__, step, str(app.folder)]
+    return subprocess.run(command, capture_output=True, encoding="utf-8", check=False)  # noqa: S603 - this Python
+
+
+# --- the other process --------------------------------------------------------------------------
+
+
+def _draw(app: App) -> str:
+    from wraft.web.testing import Visit  # noqa: PLC0415  (it needs an extra)
+
+    return to_html(Visit(pkgutil.resolve_name(app.entry)).open("…").draw())
+
+
+def to_html(node: Node) -> str:
+    """Return what `_static/view.mjs` would show, without handlers."""
+    if not isinstance(node, Element):
+        return "".join(map(to_html, node)) if isinstance(node, list) else escape(node or "")
+    attributes = dict(node.attributes)
+    if attributes.pop("autofocus", False):
+        attributes["data-autofocus"] = ""
+    if "paste" in node.handlers:
+        attributes["data-paste"] = ""
+    attributes.pop("modal", None)
+    if not attributes.get("checked"):
+        attributes.pop("checked", None)
+    texts = (
+        (name, str(value).lower() if isinstance(value, bool) else str(value))
+        for name, value in attributes.items()
+    )
+    start = node.tag + "".join(f' {name}="{escape(text)}"' for name, text in texts)
+    return f"<{start}>" if node.tag in _VOID else f"<{start}>{to_html(node.children)}</{node.tag}>"
+
+
+def _main(step: str, folder: str) -> None:
+    app = read_app(Path(folder))
+    sys.path.insert(0, str(app.folder / "src"))
+    output, sys.stdout = sys.stdout, io.StringIO()  # The app may print.
+    try:
+        if step == "draw":
+            output.write(_draw(app))
+        else:
+            make_release(app, partial(print, file=output), cast("Mode", step))
+    except BuildError as error:
+        sys.exit(str(error))
+
+
+if __name__ == "__main__":
+    _main(*sys.argv[1:])

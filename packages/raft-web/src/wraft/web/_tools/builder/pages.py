@@ -1,0 +1,185 @@
+"""Generates the site's HTML from templates."""
+
+from __future__ import annotations
+
+import html
+import json
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from hashlib import sha256
+from importlib import resources
+from typing import Any
+
+from wraft.web._shell.page.messages import KIND_NAMES
+from wraft.web._shell.page.urls import NEW
+from wraft.web._tools.builder.project import App
+
+PARTS = (
+    "boot.mjs",
+    "check.css",
+    "check.mjs",
+    "connection_steps.mjs",
+    "dismiss.mjs",
+    "front.mjs",
+    "icon-180.png",
+    "icon.svg",
+    "keep_site.mjs",
+    "last_view.js",
+    "member.css",
+    "python.mjs",
+    "requirements.mjs",
+    "shell.css",
+    "snapshot_worker.mjs",
+    "ticker.js",
+    "view.mjs",
+)
+"""The static files that all pages use."""
+
+
+def static_part(name: str) -> bytes:
+    """Read a file of the package's `_static` folder."""
+    return (resources.files("wraft.web") / "_static" / name).read_bytes()
+
+
+def app_page(
+    app: App,
+    static: str,
+    config: Mapping[str, Any],
+    *,
+    imports: Mapping[str, str],
+    styles: Sequence[str] = (),
+    scripts: Sequence[str] = (),
+    preloads: Sequence[str] = (),
+    empty_view: str = "",
+) -> str:
+    """Return the page of an app.
+
+    It has no web app manifest, so that a Home Screen icon opens the address that it was made from.
+    A `start_url` would need the key, and Chrome on Android sends that URL to Google.
+
+    :param static: the URL of the folder with the static files; all URLs are relative
+    :param config: for `_static/boot.mjs`, and the page's part of
+        `wraft.web._shell.page.settings.Settings`
+    :param imports: the URLs of JavaScript modules that Python code imports by name
+    :param preloads: the URLs of small modules. Large files would delay the first view
+    :param empty_view: the HTML that a first visit shows until Python runs
+    """
+    links = "\n".join(
+        # Off until the app is shown: it may style `body`, and so the shell's own screens.
+        f'<link rel="stylesheet" href="{html.escape(style)}" media="not all" data-app-style>'
+        for style in styles
+    )
+    # async: Python takes longer to start, and does not wait for them.
+    code = "\n".join(f'<script async src="{html.escape(script)}"></script>' for script in scripts)
+    return _fill(
+        "page.html",
+        policy=_policy(imports, app.trusted_origins),
+        title=html.escape(app.title),
+        description=html.escape(app.description),
+        noun=html.escape(app.noun),
+        static=html.escape(static),
+        styles=links,
+        preloads="\n".join(
+            f'<link rel="modulepreload" href="{html.escape(url)}">' for url in preloads
+        ),
+        scripts=code,
+        imports=_import_map(imports),
+        config=_script(config),
+        empty_view=empty_view,
+    )
+
+
+def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) -> str:
+    """Return the front page, which links the apps.
+
+    :param pictures: the URLs of the apps' pictures, by name
+    """
+    entries = "\n".join(
+        f'<li><a href="{html.escape(app.name)}/">'
+        + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
+        + html.escape(app.title)
+        + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
+        + f"</a>{_kind_links(app)}</li>"
+        for app in apps
+    )
+    title = apps[0].title if len(apps) == 1 else "Shared apps"
+    return _fill(
+        "front.html",
+        policy=_policy({}),
+        title=html.escape(title),
+        static=html.escape(static),
+        apps=entries,
+    )
+
+
+def _kind_links(app: App) -> str:
+    """Return a link for each kind of new cluster. `front.mjs` shows them if there are keepers."""
+    links = "".join(
+        f'<a href="{app.name}/#{fragment}">{KIND_NAMES[kind]}</a>' for fragment, kind in NEW.items()
+    )
+    return f'<p class="quiet" data-needs-keepers hidden>New {html.escape(app.noun)}:{links}</p>'
+
+
+def check_page(static: str, imports: Mapping[str, str]) -> str:
+    """Return the page that says why a device cannot connect."""
+    return _fill(
+        "check.html",
+        policy=_policy(imports),
+        static=html.escape(static),
+        imports=_import_map(imports),
+    )
+
+
+def service_worker(
+    version: str, pages: Sequence[str], files: Sequence[str], contents: Mapping[str, list[bytes]]
+) -> str:
+    """Return the service worker, which caches the site for offline use.
+
+    :param pages: the URLs of the pages; all URLs are relative to the script
+    :param files: the URLs of the files that pages use
+    :param contents: by URL, each content with which a file may arrive
+    """
+    digests = {url: " ".join(map(_integrity, forms)) for url, forms in contents.items()}
+    return _fill(
+        "sw.js",
+        version=version,
+        pages=json.dumps(pages),
+        files=json.dumps(files),
+        digests=json.dumps(digests),
+    )
+
+
+def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
+    """Return the Content-Security-Policy: text that gets into a page's HTML cannot run or load.
+
+    Pyodide needs `eval`. The MQTT client makes a worker from a blob, which only a script can start.
+    Connections may go anywhere, because `site.json` can name any introducer without a new build.
+    """
+    own = " ".join(["'self'", *trusted_origins])
+    return (
+        f"default-src {own} data: blob:; "
+        f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' "
+        f"'{_integrity(_import_map(imports).encode())}'; "
+        f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
+        f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
+    )
+
+
+def _integrity(content: bytes) -> str:
+    return f"sha256-{b64encode(sha256(content).digest()).decode()}"
+
+
+def _import_map(imports: Mapping[str, str]) -> str:
+    return _script({"imports": imports}).replace(" ", "")  # or a minifier would change its digest
+
+
+def _script(value: Mapping[str, Any]) -> str:
+    """Return JSON for a script element, which "<" could end."""
+    return json.dumps(value).replace("<", "\\u003c")
+
+
+def _fill(template: str, **values: str) -> str:
+    text = static_part(template).decode()
+    for name, value in values.items():
+        text = text.replace(f"{{{{{name}}}}}", value)
+    return text

@@ -1,0 +1,200 @@
+"""Finds apps and reads their settings; finds source packages."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Annotated, Any, Final
+
+import msgspec
+from packaging.utils import canonicalize_name
+
+from wraft.transport.common import Durability, Kind
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.pyodide import npm_install
+
+_NAME: Final = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")
+_Origin = Annotated[str, msgspec.Meta(pattern=r"^https?://[\w.*-]+(:\d+)?$")]
+_RESERVED: Final = frozenset({"check", "packages", "pyodide", "static"})
+
+
+class App(msgspec.Struct, frozen=True):
+    """An app's project, with the table `[tool.wraft]` of its `pyproject.toml`."""
+
+    folder: Path
+    distribution: str  # normalised
+    name: str
+    entry: str
+    title: str
+    description: str
+    styles: tuple[Path, ...]
+    scripts: tuple[Path, ...] = ()
+    picture: Path | None = None
+    """What the site's front page shows of the app."""
+    durability: Durability = Durability.DISK
+    kind: Kind = Kind.KEPT
+    noun: str = "document"
+    trusted_origins: tuple[str, ...] = ()
+    """Other origins from which the page may load scripts, styles, fonts and pictures."""
+    state: str = ""
+    """Its name in the entry point group `wraft.states`, if the package has one."""
+
+
+class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    entry: str
+    title: str
+    name: str | None = None
+    description: str | None = None
+    styles: tuple[str, ...] = ()
+    scripts: tuple[str, ...] = ()
+    picture: str = ""
+    durability: str = str(Durability.DISK)
+    kind: str = str(Kind.KEPT)
+    noun: str = "document"
+    trusted_origins: tuple[_Origin, ...] = ()
+
+
+def read_app(folder: Path) -> App:
+    """Read the settings of the app in `folder`, and install the npm packages that they name.
+
+    :raises BuildError: there is no app, or a setting is not allowed
+    """
+    pyproject = _read_pyproject(folder)
+    tables = pyproject.get("tool", {})
+    if "wraft" not in tables:
+        raise BuildError(
+            f"{folder} is not an app: its pyproject.toml needs a [tool.wraft] table with "
+            'entry = "module:app" and title = "..."'
+        )
+    try:
+        table = msgspec.convert(tables["wraft"], _Table)
+    except msgspec.ValidationError as error:
+        raise BuildError(f"{folder}/pyproject.toml, table [tool.wraft]: {error}") from None
+    project = pyproject.get("project", {})
+    distribution = project.get("name", folder.name)
+    name = table.name or distribution
+    if not _NAME.fullmatch(name) or name in _RESERVED:
+        raise BuildError(
+            f"{folder}/pyproject.toml: the app's name {name!r} is not allowed. It must have 1 to "
+            "32 of a-z, 0-9, '-' and '_', start with a letter or digit, and be none of "
+            f"{', '.join(sorted(_RESERVED))}. Set `name` in the table [tool.wraft]"
+        )
+    if not re.fullmatch(r"[\w.]+:\w+", table.entry):
+        raise BuildError(
+            f'{folder}/pyproject.toml: entry must be "module:app", not {table.entry!r}'
+        )
+    for setting, choices in ("durability", Durability), ("kind", Kind):
+        if (value := getattr(table, setting)) not in set(choices):
+            allowed = " or ".join(f'"{one}"' for one in choices)
+            raise BuildError(f"{folder}/pyproject.toml: {setting} must be {allowed}, not {value!r}")
+    states = project.get("entry-points", {}).get("wraft.states", {})
+    return App(
+        folder=folder,
+        distribution=str(canonicalize_name(distribution)),
+        name=name,
+        entry=table.entry,
+        title=table.title,
+        description=table.description or project.get("description", ""),
+        styles=tuple(_find_file(folder, "style", style) for style in table.styles),
+        scripts=tuple(_find_file(folder, "script", script) for script in table.scripts),
+        picture=_find_file(folder, "picture", table.picture) if table.picture else None,
+        durability=Durability(table.durability),
+        kind=Kind(table.kind),
+        noun=table.noun,
+        trusted_origins=table.trusted_origins,
+        state=next(iter(states), ""),
+    )
+
+
+def find_app(given: str, root: Path) -> Path:
+    """Return the folder of an app, given as a path or as the name of a folder in `root`/apps.
+
+    :raises BuildError: there is none
+    """
+    for folder in (Path(given), root / "apps" / given):
+        if (folder / "pyproject.toml").is_file():
+            return folder.resolve()
+    known = ", ".join(sorted(path.parent.name for path in root.glob("apps/*/pyproject.toml")))
+    raise BuildError(
+        f"There is no app {given!r}: pass the path of a folder with a pyproject.toml"
+        + (f", or one of these names: {known}" if known else "")
+    )
+
+
+def find_root(*starts: Path) -> Path:
+    """Return the nearest folder with a package.json above one of `starts`, or else the first."""
+    for start in map(Path.resolve, starts):
+        for folder in (start, *start.parents):
+            if (folder / "package.json").is_file():
+                return folder
+    return starts[0].resolve()
+
+
+def default_cache(root: Path) -> Path:
+    """Return the build cache's folder.
+
+    It is inside `root` if that is a source checkout. Otherwise the user's projects share one cache.
+    """
+    if (root / "package.json").is_file() and (root / "packages").is_dir():
+        return root / "build" / "wraft-web"
+    if sys.platform == "win32":
+        caches = os.environ.get("LOCALAPPDATA")
+    else:
+        caches = os.environ.get("XDG_CACHE_HOME")
+    return (Path(caches) if caches else Path.home() / ".cache") / "wraft-web"
+
+
+def sources(root: Path) -> dict[str, Path]:
+    """Return the projects in `root`/packages and `root`/apps by name. Their wheels are built."""
+    found = {}
+    for pattern in ("packages/*/pyproject.toml", "apps/*/pyproject.toml"):
+        for path in sorted(root.glob(pattern)):
+            name = _read_pyproject(path.parent).get("project", {}).get("name")
+            if name is not None:
+                found[str(canonicalize_name(name))] = path.parent
+    return found
+
+
+def files_of(folder: Path) -> Iterator[Path]:
+    """Yield the files that a project's wheel is made of, in the same order on every machine."""
+    yield folder / "pyproject.toml"
+    for extra in ("README.md", "LICENSE"):
+        if (folder / extra).is_file():
+            yield folder / extra
+    for path in sorted((folder / "src").rglob("*")):
+        if path.is_file() and "__pycache__" not in path.parts:
+            yield path
+
+
+def _read_pyproject(folder: Path) -> dict[str, Any]:
+    path = folder / "pyproject.toml"
+    try:
+        return tomllib.loads(path.read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        raise BuildError(f"{folder} is not a project: it has no pyproject.toml") from None
+    except tomllib.TOMLDecodeError as error:
+        raise BuildError(f"{path} cannot be read: {error}") from None
+
+
+def _find_file(folder: Path, kind: str, name: str) -> Path:
+    """Find a file in the app's folder, or in the nearest `node_modules` upwards."""
+    if not name.startswith("node_modules/"):
+        if (folder / name).is_file():
+            return folder / name
+        raise BuildError(f"The app's {kind} {name} does not exist: {folder / name}")
+    root = find_root(folder)
+    # An existing folder is left alone, because `npm ci` would delete what the user put there.
+    if (root / "package-lock.json").is_file() and not (root / "node_modules").exists():
+        npm_install(root)
+    for parent in (folder, *folder.parents):
+        if (parent / name).is_file():
+            return parent / name
+    package = "/".join(name.split("/")[1 : 3 if name.split("/")[1].startswith("@") else 2])
+    raise BuildError(
+        f"The app's {kind} {name} does not exist: run `npm ci` in {root}. If "
+        f"package.json does not have it yet, run `npm install {package}`"
+    )

@@ -1,0 +1,556 @@
+"""Writes what a web server serves: a site with Python and apps, or the bundle for `join`."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import time
+import zipfile
+from collections.abc import Iterable, Mapping, Sequence
+from email.parser import Parser
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+import msgspec
+from packaging.utils import canonicalize_name as canonical
+from packaging.utils import parse_wheel_filename
+
+from wraft.transport.webrtc.unstable import is_broker_address
+from wraft.web._shell.page.settings import site_json
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.archives import (
+    Program,
+    brotli,
+    digest,
+    gzipped,
+    imports_of,
+    make_snapshot,
+    pack,
+    snapshot_name,
+    unpackable,
+)
+from wraft.web._tools.builder.history import RECORD, check_history, record_of
+from wraft.web._tools.builder.inspection import empty_view, release_app
+from wraft.web._tools.builder.pages import (
+    PARTS,
+    app_page,
+    check_page,
+    front_page,
+    service_worker,
+    static_part,
+)
+from wraft.web._tools.builder.project import (
+    App,
+    default_cache,
+    find_app,
+    find_root,
+    read_app,
+    sources,
+)
+from wraft.web._tools.builder.pyodide import Pyodide, npm_package, open_pyodide
+from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
+
+_PRELOADED: Final = "wraft.web._shell.preloaded"
+_SHELL_IMPORTS: Final = (
+    f"import {_PRELOADED}, wraft.web._shell.shell",
+    # Functions import these.
+    "import segno, wraft.transport.webrtc._browser.mqtt",
+    # anyio imports each of its parts at the first use.
+    "import anyio.abc\nfor name in dir(anyio.abc): getattr(anyio.abc, name)",
+    "import anyio\nfor name in dir(anyio): name.startswith('to_') or getattr(anyio, name)",
+)
+
+_SIZES: Final = (
+    ("Python for browsers (Pyodide)", lambda name: name.startswith("pyodide/")),
+    ("Python's modules that pages import", lambda name: name.endswith("/library.bin")),
+    ("Python's memory, because of --local", lambda name: name.endswith(".snapshot")),
+    ("WRaft", lambda name: name.endswith("/wraft.bin")),
+    ("your code, and what only it imports", lambda name: name.endswith("/app.bin")),
+    ("pages, styles, scripts and pictures", lambda _name: True),
+)
+"""The rows of the size report. Each file counts towards the first row that matches it."""
+
+
+class Options(msgspec.Struct, frozen=True, kw_only=True):
+    """What to build. `wraft.web._tools.cli` describes the options."""
+
+    apps: tuple[str, ...]
+    out: Path
+    wheels: tuple[Path, ...] = ()
+    introducer: str | tuple[str, ...] = "/v1"
+    hosts: tuple[str, ...] = ()
+    token_url: str = ""
+    keepers: tuple[str, ...] = ()
+    is_release: bool = False
+    """Whether people may store data with this build, so that a changed State needs a release."""
+    is_local: bool = False
+    """Optimize for a fast network: include the memory snapshot, and skip brotli and empty views."""
+
+
+class PythonFiles(NamedTuple):
+    """The files that pages need to start Python."""
+
+    configs: list[dict[str, Any]]  # for each app: what `_static/python.mjs` needs
+    left_out: list[str]  # pages fetch them only if they need them
+
+
+def build(options: Options, say: Say) -> list[str]:
+    """Build the site.
+
+    :returns: a line for each part of the site, with its size
+    :raises BuildError: the site cannot be built
+    """
+    start = time.monotonic()
+    if not options.apps:
+        raise BuildError("No app was given: wraft web build APP --out DIR")
+    site = _site_json(options)
+    folders = [find_app(app, find_root(Path.cwd())) for app in options.apps]
+    root = find_root(folders[0], Path.cwd())
+    apps = [read_app(folder) for folder in folders]
+    names = [app.name for app in apps]
+    if len(set(names)) != len(names):
+        raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
+    for app in apps if options.is_release else ():
+        check_history(app, options.out, say)
+        release_app(app, say, "check")
+    views = {app.name: "" if options.is_local else empty_view(app, say) for app in apps}
+    cache = default_cache(root).resolve()
+    with open_pyodide(root, cache, say) as pyodide:
+        out = SiteFolder(options.out.resolve())
+        projects = {**sources(root), **{app.distribution: app.folder for app in apps}}
+        house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
+        wheels = house.collect({app.folder / LOCK: [app.distribution, "wraft-web"] for app in apps})
+        say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
+        for app in apps if options.is_release else ():
+            house.check_releases(app.distribution, app.folder / "src", wheels)
+            out.write(f"{app.name}/{RECORD}", record_of(app))
+        shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
+        programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
+        python = write_python(out, pyodide, shell, programs, _PRELOADED, is_local=options.is_local)
+        client = npm_package("mqtt", root, cache, say) / "dist/mqtt.esm.js"
+        script = client.read_bytes()
+        mqtt = f"packages/{digest(script)}/mqtt.mjs"
+        if _uses_broker(options):
+            out.write(mqtt, script)
+        preact = npm_package("preact", root, cache, say)
+        static = _write_static(out, preact)
+        visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
+        # Pages do not keep what is written after them. But `site.json` may name a broker later.
+        out.write(mqtt, script)
+        npm_files = [pyodide.folder, client, preact]
+        out.write("licences.txt", _licences(npm_files, wheels, apps))
+        out.write("site.json", site)
+        out.finish()
+    seconds = time.monotonic() - start
+    changed = f"{out.changed} files changed" if out.changed else "nothing changed"
+    say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")
+    return size_report(out.folder, visited)
+
+
+def _uses_broker(options: Options) -> bool:
+    given = options.introducer
+    return any(is_broker_address(one) for one in ([given] if isinstance(given, str) else given))
+
+
+def _site_json(options: Options) -> str:
+    try:
+        return site_json(
+            options.introducer,
+            options.hosts,
+            token_url=options.token_url,
+            keepers=options.keepers,
+        )
+    except ValueError as error:
+        name, colon, reason = str(error).partition(":")
+        raise BuildError(f"--{name.replace('_', '-')}{colon}{reason}") from None
+
+
+def app_program(
+    house: Wheelhouse, distribution: str, wheels: Sequence[Path], shell: Sequence[Path] = ()
+) -> Program:
+    """Return the wheels that an app needs beside those of the shell, and what it imports."""
+    needed = [wheel for wheel in house.select([distribution], wheels) if wheel not in shell]
+    own = (one for one in needed if parse_wheel_filename(one.name)[0] == canonical(distribution))
+    imports = [statement for wheel in own for statement in imports_of(wheel)]
+    if any(statement.split()[1] == "zoneinfo" for statement in imports):
+        if not any(wheel.name.startswith("tzdata-") for wheel in needed):
+            raise BuildError(
+                f"{distribution} imports zoneinfo, but a page has no time zone database. Pin "
+                "tzdata in dependencies, and call zoneinfo.reset_tzpath([]) so that bots use it too"
+            )
+        imports.append("import zoneinfo; zoneinfo.ZoneInfo('UTC')")  # This imports more modules.
+    return Program(needed, imports)
+
+
+def write_python(
+    out: SiteFolder,
+    pyodide: Pyodide,
+    shell: Program,
+    apps: Sequence[Program],
+    preloaded: str = "",
+    *,
+    is_local: bool = False,
+) -> PythonFiles:
+    """Write Pyodide and the archives. Each path in the result is relative to the site.
+
+    :param preloaded: the module that the snapshot has imported; without one there is no snapshot
+    :param is_local: see `Options`
+    """
+    sizes: dict[str, tuple[int, int]] = {}
+
+    def write(name: str, content: bytes) -> str:
+        # The file itself is gzipped too, for web servers that do not compress.
+        compressed = gzipped(pyodide, content)
+        out.write(name, compressed, compressed=False)
+        out.write(f"{name}.gz", compressed)
+        if not is_local:
+            out.write(f"{name}.br", brotli(pyodide, name.rpartition("/")[2], compressed))
+        sizes[name] = (len(compressed), len(content))
+        return name
+
+    def place(name: str, content: bytes) -> str:
+        return f"packages/{digest(content)}/{name}"
+
+    folder = f"pyodide/{pyodide.version}/"
+    out.write(f"{folder}pyodide.mjs", (pyodide.folder / "pyodide.mjs").read_bytes())
+    large = ("pyodide.asm.wasm", "pyodide.asm.mjs")
+    fetched = [write(folder + name, (pyodide.folder / name).read_bytes()) for name in large]
+    packed = pack(pyodide, shell, apps)
+    shared = [write(place(*archive), archive[1]) for archive in packed.shared.items()]
+    left_out = [place(*archive) for archive in packed.left_out.items()]
+    for name, content in zip(left_out, packed.left_out.values(), strict=True):
+        out.write(name, content)
+    config: dict[str, Any] = {"abi": pyodide.abi, "pyodide": folder, "shared": shared}
+    fetched += shared
+    if preloaded:
+        name = snapshot_name(pyodide, packed.shared.values(), preloaded)
+        snapshot = f"packages/{name}/python.snapshot"
+        config |= {"snapshot": snapshot, "preloaded": preloaded, "has_snapshot": is_local}
+        if is_local:
+            made = make_snapshot(pyodide, name, [out.folder / one for one in shared], preloaded)
+            out.write(snapshot, made)
+            sizes[snapshot] = (len(made), len(made))
+            fetched.append(snapshot)
+    configs = []
+    for archive in packed.apps:
+        own = write(place("app.bin", archive), archive)
+        loaded = {name: sizes[name] for name in (*fetched, own)}
+        configs.append({**config, "own": [own], "left_out": left_out, "sizes": loaded})
+    return PythonFiles(configs, left_out)
+
+
+def _write_pages(
+    out: SiteFolder,
+    apps: Sequence[App],
+    python: PythonFiles,
+    views: Mapping[str, str],
+    *,
+    mqtt: str,
+    static: str,
+) -> list[str]:
+    """Write the pages and the service worker; return the files that it keeps.
+
+    :param views: the empty views, by the names of the apps
+    """
+    names = ("keep_site", "python", "requirements", "view", "preact")
+    modules = [f"{static}{name}.mjs" for name in names]
+    pages: dict[str, str] = {}
+    imports = {"mqtt": f"../{mqtt}"}
+    for app, files in zip(apps, python.configs, strict=True):
+        config = {
+            "name": app.name,
+            "entry": app.entry,
+            "title": app.title,
+            "noun": app.noun,
+            "state": app.state,
+            "durability": app.durability,
+            "kind": app.kind,
+            "python": files,
+        }
+        pages[f"{app.name}/"] = app_page(
+            app,
+            f"../{static}",
+            config,
+            imports=imports,
+            styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
+            scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
+            preloads=[f"../{name}" for name in (*modules, f"{files['pyodide']}pyodide.mjs")],
+            empty_view=views[app.name],
+        )
+    pages["check/"] = check_page(f"../{static}", imports)
+    pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
+    pages[""] = front_page(apps, static, pictures)
+    kept = [name for name in out.versioned_files() if name not in python.left_out]
+    _write_versions(out, pages, kept)
+    return kept
+
+
+def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[str]) -> None:
+    """Write the pages, with the version of the site in them, and the service worker.
+
+    :param pages: the HTML by URL
+    """
+    version = digest(*(page.encode() for page in pages.values()))
+    for path, page in pages.items():
+        out.write(f"{path}index.html", page.replace("{{version}}", version))
+    contents = {name: out.as_received(name) for name in out.versioned_files()}
+    out.write("sw.js", service_worker(version, list(pages), kept, contents))
+
+
+def _write_static(out: SiteFolder, preact: Path) -> str:
+    """Write the files that all pages share; return their folder.
+
+    :param preact: the folder of the npm package
+    """
+    parts = {name: static_part(name) for name in PARTS}
+    parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
+    folder = f"static/{digest(*parts.values())}/"
+    for name, content in parts.items():
+        out.write(folder + name, content)
+    return folder
+
+
+def _write_file(out: SiteFolder, app: App, file: Path) -> str:
+    """Write a style, script or picture of an app; return its path."""
+    return _write_versioned(out, f"{app.name}-{file.name}", file.read_bytes())
+
+
+def _write_versioned(out: SiteFolder, name: str, content: bytes) -> str:
+    """Write a file into a folder that is named by its content; return its path."""
+    path = f"static/{digest(content)}/{name}"
+    out.write(path, content)
+    return path
+
+
+def _given_wheels(given: Sequence[Path]) -> list[Path]:
+    found: list[Path] = []
+    for path in given:
+        if path.is_dir():
+            found += sorted(path.glob("*.whl"))
+        elif path.suffix == ".whl" and path.is_file():
+            found.append(path)
+        else:
+            raise BuildError(f"--wheels {path}: neither a wheel nor a folder of wheels")
+    return found
+
+
+def size_report(folder: Path, names: Iterable[str]) -> list[str]:
+    """Return a line for each part of a site, and one for the sum.
+
+    :param names: the files of the site that pages use
+    """
+    sizes = dict.fromkeys((title for title, _ in _SIZES), 0)
+    for name in names:
+        title = next(title for title, fits in _SIZES if fits(name))
+        sizes[title] += _transferred(folder / name)
+    lines = [f"{size / 1e6:6.1f} MB  {title}" for title, size in sizes.items() if size]
+    return [*lines, f"{sum(sizes.values()) / 1e6:6.1f} MB  in all, compressed; later visits: none"]
+
+
+def _transferred(file: Path) -> int:
+    """The size of the best compressed copy, if there is one."""
+    copies = (file.with_name(file.name + suffix) for suffix in (".br", ".gz", ""))
+    return next(copy for copy in copies if copy.is_file()).stat().st_size
+
+
+# --- for a page with its own Python ---------------------------------------------------------------
+
+
+_GUEST_FILES: Final = (
+    "dismiss.mjs",
+    "guest.css",
+    "member.css",
+    "shell.css",
+    "ticker.js",
+    "view.mjs",
+)
+"""The files that `wraft.web._shell.guest` reads."""
+
+
+def bundle(packages: Sequence[str], out: Path, say: Say) -> None:
+    """Write packages and their dependencies as one zip file, with a lock file next to it.
+
+    With wheels, an installer would look up their dependencies in an index, where someone else may
+    own our names. Pyodide and PyScript can unpack a zip file without an installer.
+
+    :raises BuildError: the bundle cannot be built
+    """
+    root = find_root(Path.cwd())
+    out = out.resolve()
+    out.parent.mkdir(parents=True, exist_ok=True)
+    cache = default_cache(root)
+    with open_pyodide(root, cache, say) as pyodide:
+        lock = out.with_name(f"{out.name}.lock")
+        wheels = Wheelhouse(pyodide, sources(root)).collect({lock: packages})
+        static = {}
+        if any(wheel.name.startswith("wraft_web-") for wheel in wheels):
+            static = {name: static_part(name) for name in _GUEST_FILES}
+            preact = npm_package("preact", root, cache, say)
+            static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
+            static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
+        more = {f"wraft/web/_static/{name}": content for name, content in static.items()}
+        size = out.write_bytes(unpackable(pyodide, wheels, more))
+    say(f"{out.name} has {size / 1e6:.1f} MB. It needs Pyodide {pyodide.version.split('.')[0]}.")
+
+
+# --- the folder of the site -----------------------------------------------------------------------
+
+
+MANIFEST: Final = ".wraft-web.json"
+"""The list of the files that the builder wrote. It never removes any other file."""
+
+VERSIONED: Final = ("packages/", "pyodide/", "static/")
+"""Folders of files that never change, because their path has a version or hash."""
+
+_COMPRESSED: Final = (".css", ".html", ".js", ".mjs", ".svg", ".txt")
+"""Files that are also stored compressed. `site.json` is not: its owner may edit it."""
+
+
+class SiteFolder:
+    """The folder of a site. Call `finish` after the last file.
+
+    :raises BuildError: the folder has files that another program wrote
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.changed = 0
+        self._written: set[str] = set()
+        try:
+            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8")))
+        except (OSError, ValueError):
+            self._before = set()
+            if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
+                raise BuildError(
+                    f"{folder} exists and was not made by wraft web: choose another folder with "
+                    "--out, or remove it"
+                ) from None
+
+    def write(self, name: str, content: bytes | str, *, compressed: bool = True) -> None:
+        """Write a file, and beside it a compressed copy if it is text and `compressed`."""
+        data = content.encode() if isinstance(content, str) else content
+        self._write(name, data)
+        if compressed and name.endswith(_COMPRESSED):
+            self._write(f"{name}.gz", gzip.compress(data, 9, mtime=0))
+
+    def versioned_files(self) -> list[str]:
+        """Return the files written so far whose path has a version or hash, sorted."""
+        names = (name for name in self._written if name.startswith(VERSIONED))
+        return sorted(name for name in names if not name.endswith((".br", ".gz")))
+
+    def as_received(self, name: str) -> list[bytes]:
+        """Return what a script may get for a file: its content, and that of its compressed copy."""
+        content = (self.folder / name).read_bytes()
+        if f"{name}.gz" not in self._written:
+            return [content]
+        return sorted({content, gzip.decompress((self.folder / f"{name}.gz").read_bytes())})
+
+    def finish(self) -> None:
+        """Remove the files of earlier builds that this one did not write."""
+        for name in self._before - self._written:
+            (self.folder / name).unlink(missing_ok=True)
+            self.changed += 1
+        for folder in sorted(self.folder.rglob("*"), reverse=True):
+            if folder.is_dir() and not any(folder.iterdir()):
+                folder.rmdir()
+        self._write_manifest(self._written)
+
+    def _write(self, name: str, data: bytes) -> None:
+        path = self._path(name)
+        if not path.is_file() or path.read_bytes() != data:
+            path.write_bytes(data)
+            self.changed += 1
+
+    def _path(self, name: str) -> Path:
+        self._written.add(name)
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if name not in self._before:
+            # Listed before it is written, so that an interrupted build leaves no unlisted file.
+            self._before.add(name)
+            self._write_manifest(self._before)
+        return path
+
+    def _write_manifest(self, names: set[str]) -> None:
+        (self.folder / MANIFEST).write_text(json.dumps(sorted(names)), encoding="utf-8")
+
+
+# --- licences -------------------------------------------------------------------------------------
+
+
+_LICENCES: Final = ("license", "licence", "copying", "notice")
+
+
+class Part(NamedTuple):
+    """A package that is served."""
+
+    name: str
+    version: str
+    licence: str
+    home: str
+    texts: tuple[str, ...]
+
+
+def _npm_part(folder: Path) -> Part:
+    """Read a package in `node_modules`."""
+    package = json.loads((folder / "package.json").read_text(encoding="utf-8"))
+    repository = package.get("repository", "")
+    return Part(
+        package["name"],
+        package["version"],
+        str(package.get("license", "see its text")),
+        repository.get("url", "") if isinstance(repository, dict) else str(repository),
+        tuple(
+            path.read_text(encoding="utf-8", errors="replace")
+            for path in sorted(folder.iterdir())
+            if path.is_file() and path.name.lower().startswith(_LICENCES)
+        ),
+    )
+
+
+def _npm_package_of(file: Path) -> Path | None:
+    """Return the folder of the npm package that has this file, or None."""
+    for folder in file.parents:
+        if (folder / "package.json").is_file() and "node_modules" in folder.parts:
+            return folder
+    return None
+
+
+def wheel_part(wheel: Path) -> Part:
+    """Read a wheel."""
+    with zipfile.ZipFile(wheel) as archive:
+        names = archive.namelist()
+        metadata = next(name for name in names if name.endswith(".dist-info/METADATA"))
+        fields = Parser().parsestr(archive.read(metadata).decode())
+        folder = metadata.rpartition("/")[0]
+        texts = [
+            archive.read(name).decode(errors="replace")
+            for name in sorted(names)
+            if name.startswith(f"{folder}/")
+            and name.rpartition("/")[2].lower().startswith(_LICENCES)
+        ]
+    urls = [str(url).partition(", ")[2] for url in fields.get_all("Project-URL", [])]
+    return Part(
+        str(fields["Name"]),
+        str(fields["Version"]),
+        str(fields["License-Expression"] or fields["License"] or "see its text").splitlines()[0],
+        str(fields["Home-page"] or (urls[0] if urls else "")),
+        tuple(texts),
+    )
+
+
+def _licences(npm_files: Sequence[Path], wheels: Sequence[Path], apps: Sequence[App]) -> str:
+    """Return a text with the licence of everything that the site serves.
+
+    :param npm_files: a file or folder in each npm package that all pages use
+    """
+    files = [*npm_files, *(file for app in apps for file in (*app.styles, *app.scripts))]
+    packages = dict.fromkeys(_npm_package_of(file / "package.json") for file in files)
+    sections = ["Everything that this site serves, with its licences\n"]
+    for part in (*map(_npm_part, filter(None, packages)), *map(wheel_part, wheels)):
+        title = f"{part.name} {part.version}: {part.licence}"
+        lines = ["=" * len(title), title, "=" * len(title)]
+        if part.home:
+            lines.append(part.home)
+        sections.append("\n".join([*lines, "", *part.texts]))
+    return "\n\n".join(sections).rstrip() + "\n"

@@ -1,0 +1,289 @@
+"""The command `wraft web dev`: serves an app in three windows, and reloads them on each change.
+
+The site is built only once. After that, a change takes milliseconds, because pages receive the
+app's sources and compile them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gzip
+import hashlib
+import html
+import json
+import re
+import signal
+import webbrowser
+from collections.abc import AsyncGenerator, Callable
+from contextlib import AsyncExitStack, suppress
+from functools import partial
+from http import HTTPStatus
+from importlib import resources
+from pathlib import Path
+from typing import Final
+from urllib.parse import urlsplit
+
+import msgspec
+from websockets.http11 import Request
+
+from wraft.introducer import Server, serve
+from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files
+from wraft.web._tools.builder.project import App, default_cache, files_of, find_root, read_app
+from wraft.web._tools.builder.serve import Site, free_port, response_head
+from wraft.web._tools.builder.site import Options, build
+
+SCAN_INTERVAL: Final = 0.15  # seconds
+_EVENT_INTERVAL: Final = 0.05  # seconds
+_SITE: Final = "wraft-web.localhost"
+"""Browsers let an embedded page store data only if it is same-site with its parent."""
+_HOSTS: Final = tuple(f"window{number}.{_SITE}" for number in range(3))
+
+
+# --- the site -------------------------------------------------------------------------------------
+
+
+_ARCHIVE: Final = re.compile(r"packages/[0-9a-f]+/app\.bin")
+_IN_PAGE: Final = "raft_web_errors"
+"""The name of `errors_in_page.py` in the page."""
+
+
+class SourceError(msgspec.Struct, frozen=True):
+    """An error in a source file."""
+
+    message: str
+    place: str  # "src/my_app/page.py, line 12"
+    code: str
+
+
+class Revision(msgspec.Struct, frozen=True):
+    """What pages compare with what they show."""
+
+    page: str = ""  # they must reload if this changes
+    styles: str = ""  # they must fetch their styles again
+    error: SourceError | None = None
+
+
+class DevSite:
+    """Builds the site of one app, and updates it.
+
+    :param app: its folder
+    :param say: gets a line for each step that takes time
+    """
+
+    def __init__(self, app: Path, say: Callable[[str], None]) -> None:
+        self.files: dict[str, bytes] = {}
+        """By path. A server must send these instead of the files in `folder`."""
+        self.revision = Revision()
+        self._path = app.resolve()
+        self._say = say
+        self._cache = default_cache(find_root(self._path, Path.cwd()))
+        self._seen: dict[Path, tuple[int, int]] = {}
+        self._project = b""
+        self.app: App
+        self.folder: Path
+
+    def build(self) -> None:
+        """Build the site as it is now.
+
+        :raises BuildError: it cannot be built
+        """
+        self._seen = self._scan()
+        self._project = (self._path / "pyproject.toml").read_bytes()
+        self.app = read_app(self._path)
+        digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
+        self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
+        build(Options(apps=(str(self._path),), out=self.folder, is_local=True), self._say)
+        self._update()
+
+    def refresh(self) -> bool:
+        """Update the site if a file has changed since the last call; return whether one has.
+
+        :raises BuildError: the project's settings have changed, and are wrong
+        """
+        seen = self._scan()
+        if seen == self._seen:
+            return False
+        self._seen = seen
+        if (self._path / "pyproject.toml").read_bytes() != self._project:
+            self.build()
+        else:
+            self._update()
+        return True
+
+    def _scan(self) -> dict[Path, tuple[int, int]]:
+        found = {}
+        for path in files_of(self._path):
+            try:
+                status = path.stat()
+            except FileNotFoundError:
+                continue  # an editor has just replaced it
+            found[path] = (status.st_mtime_ns, status.st_size)
+        return found
+
+    def _update(self) -> None:
+        """Serve the sources as they are now, unless they have a syntax error."""
+        sources = {path: path.read_bytes() for path in self._seen if path.is_file()}
+        error = self._find_syntax_error(sources)
+        if error is not None:
+            self.revision = msgspec.structs.replace(self.revision, error=error)
+            return
+        page = (self.folder / self.app.name / "index.html").read_text(encoding="utf-8")
+        packages = self._packages(page, sources)
+        self.files["/dev/app.bin"] = packages
+        styles = [path.read_bytes() for path in self.app.styles]
+        scripts = [path.read_bytes() for path in self.app.scripts]
+        names = [path.name for path in (*self.app.styles, *self.app.scripts)]
+        for name, content in zip(names, [*styles, *scripts], strict=True):
+            self.files[f"/dev/{self.app.name}-{name}"] = content
+        digest = _digest(packages, page.encode(), *scripts)
+        self._write_pages(page, digest)
+        self.revision = Revision(page=digest, styles=_digest(*styles))  # last: pages then reload
+
+    def _find_syntax_error(self, sources: dict[Path, bytes]) -> SourceError | None:
+        for path, source in sources.items():
+            if path.suffix != ".py":
+                continue
+            place = path.relative_to(self._path).as_posix()
+            try:
+                compile(source, place, "exec", dont_inherit=True)
+            except SyntaxError as error:
+                code = (error.text or "").strip()
+                return SourceError(
+                    f"SyntaxError: {error.msg}", f"{place}, line {error.lineno}", code
+                )
+            except ValueError as error:
+                return SourceError(f"ValueError: {error}", place, "")
+        return None
+
+    def _packages(self, page: str, sources: dict[Path, bytes]) -> bytes:
+        """The archive of the built site, with the sources of the app as they are now."""
+        built = _ARCHIVE.search(page)
+        assert built is not None  # noqa: S101  (the builder has just written it)
+        files = split_files(gzip.decompress((self.folder / built[0]).read_bytes()))
+        folder = self._path / "src"
+        own = {
+            path.relative_to(folder).as_posix(): content
+            for path, content in sources.items()
+            if folder in path.parents and path not in self.app.styles
+        }
+        tops = {name.partition("/")[0] for name in own}
+        others = {
+            name: content
+            for name, content in files.items()
+            if not (name.startswith(PACKAGES) and name.split("/")[1] in tops)
+        }
+        own[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
+        return join_files(others | {PACKAGES + name: content for name, content in own.items()})
+
+    def _write_pages(self, page: str, digest: str) -> None:
+        """Write the app's page with a script that reloads it, and the page with three windows."""
+        name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
+        page = _ARCHIVE.sub("dev/app.bin", page)
+        size = len(self.files["/dev/app.bin"])
+        page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)
+        page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
+        page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
+        modules = sorted({path.name for path in (self._path / "src").iterdir()})
+        script = (
+            f'<script src="../dev/reload.js" data-page="{digest}" '
+            f'data-modules="{html.escape(" ".join(modules))}"></script>'
+        )
+        page = page.replace("<head>", f"<head>\n{script}", 1)
+        self.files[f"/{self.app.name}/"] = page.encode()
+        self.files["/dev/reload.js"] = _part("reload.js")
+        self.files["/sw.js"] = _part("no_worker.js")
+        windows = _part("windows.html").decode()
+        for field, value in (("title", self.app.title), ("name", self.app.name)):
+            windows = windows.replace(f"{{{{{field}}}}}", html.escape(value))
+        self.files["/"] = windows.encode()
+
+
+def _part(name: str) -> bytes:
+    return (resources.files("wraft.web._tools.development") / name).read_bytes()
+
+
+def _digest(*contents: bytes) -> str:
+    return hashlib.sha256(b"\0".join(contents)).hexdigest()[:16]
+
+
+# --- the server -----------------------------------------------------------------------------------
+
+
+def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
+    if request.path == "/dev/events":
+        return _events(site)
+    host = urlsplit(f"//{request.headers.get('Host', '')}")
+    if urlsplit(request.path).path == "/" and host.hostname != _SITE:
+        return _redirect(f"http://{_SITE}:{host.port or 80}/")
+    return Site(site.folder, site.files, _HOSTS)(request)
+
+
+async def _redirect(url: str) -> AsyncGenerator[bytes, None]:
+    yield response_head(HTTPStatus.FOUND, {"Location": url, "Content-Length": "0"})
+
+
+async def _events(site: DevSite) -> AsyncGenerator[bytes, None]:
+    """Tell a page about each revision, as server-sent events."""
+    yield response_head(HTTPStatus.OK, {"Content-Type": "text/event-stream"})
+    known = None
+    while True:
+        newest = site.revision
+        # The server notices a closed connection only when we yield.
+        yield b"" if newest == known else b"data: " + msgspec.json.encode(newest) + b"\n\n"
+        known = newest
+        await asyncio.sleep(_EVENT_INTERVAL)
+
+
+async def serve_app(
+    app: Path, port: int | None, say: Callable[[str], None], *, open_browser: bool
+) -> None:
+    """Serve the app until the process receives SIGINT or SIGTERM.
+
+    :param app: its folder
+    :param say: gets a line for each event
+    :raises BuildError: its site cannot be built, or it cannot listen
+    """
+    site = DevSite(app, say)
+    site.build()
+    stop = asyncio.Event()
+    loop = asyncio.get_running_loop()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises KeyboardInterrupt
+            loop.add_signal_handler(number, stop.set)
+    port = free_port() if port is None else port
+    async with AsyncExitStack() as stack:
+        try:
+            server = await stack.enter_async_context(serve(port=port, site=partial(_answer, site)))
+        except OSError as error:
+            raise BuildError(f"{error.strerror}: choose another port with --port") from None
+        windows = f"http://{_SITE}:{server.port}/"
+        say(_links(site, server, windows))
+        if open_browser:
+            await asyncio.to_thread(webbrowser.open, windows)
+        while not stop.is_set():
+            await _update(site, say)
+            with suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(stop.wait(), SCAN_INTERVAL)
+
+
+async def _update(site: DevSite, say: Callable[[str], None]) -> None:
+    """Look for changes, and publish them."""
+    try:
+        if not await asyncio.to_thread(site.refresh):
+            return
+    except BuildError as error:
+        site.revision = msgspec.structs.replace(
+            site.revision, error=SourceError(str(error), "wraft web cannot build the app", "")
+        )
+    failure = site.revision.error
+    say(f"{failure.message} ({failure.place})" if failure else "changed: the windows reload")
+
+
+def _links(site: DevSite, server: Server, windows: str) -> str:
+    return (
+        f"{site.app.title} runs in three windows at\n\n    {windows}\n\n"
+        f"One window alone: http://{_HOSTS[0]}:{server.port}/{site.app.name}/\n"
+        f"The introducer, for a process or another page that joins: {server.url}\n"
+        "When you save a file, all windows reload and keep their data. Press Ctrl-C to stop."
+    )

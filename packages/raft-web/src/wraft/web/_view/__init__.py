@@ -1,0 +1,1 @@
+"""Turns a state into elements, and elements into the DOM. Apps and the shell both use it."""

@@ -1,0 +1,72 @@
+"""`Room.optimistic_state`: a copy of the state with a window's pending changes applied."""
+
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from copy import deepcopy
+from itertools import takewhile
+from types import GenericAlias
+from typing import Any
+
+import msgspec
+from msgspec.msgpack import encode
+
+from wraft.core.unstable import (
+    Contents,
+    Guess,
+    NotOptimistic,
+    Timeline,
+    Timer,
+    apply_function,
+    types_of_apply,
+)
+from wraft.web.app import Change
+
+
+class OptimisticState:
+    """Remembers which changes cannot be shown, because finding one costs a copy of the state."""
+
+    def __init__(self) -> None:
+        self._failed: set[Change] = set()
+        self._not_optimistic: set[Change] = set()
+
+    def of(
+        self, base: Contents, changes: Iterable[Change], guess: Callable[..., Guess]
+    ) -> Contents:
+        """Return a copy with these changes, or `base` itself if none can be shown."""
+        state, old, metadata = base
+        pending = [change for change in changes if change.error is None]
+        self._failed.intersection_update(pending)
+        self._not_optimistic.intersection_update(pending)
+        while shown := self._shown(pending):
+            copy = deepcopy(state) if hasattr(state, "snapshot") else _copy(state, type(state))
+            timeline = Timeline(old.cluster, old.now, old.next_timer, dict(old.timers))
+            apply = apply_function(copy)
+            # Round-trip the command as the log would: the state may keep an argument, and an
+            # int may have been passed for a float.
+            kind = GenericAlias(list, types_of_apply(state)[0])
+            commands = _copy([change.command for change in shown], kind)
+            for change, command in zip(shown, commands, strict=True):
+                try:
+                    apply(command, context := guess(first_timer=timeline.next_timer))
+                    for number, timer in context.timers.items():
+                        timeline.update({number: timer and Timer(timer[0], encode(timer[1]))})
+                except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
+                    is_hidden = isinstance(error, NotOptimistic)
+                    (self._not_optimistic if is_hidden else self._failed).add(change)
+                    break  # It may have changed the copy: start again.
+            else:
+                return Contents(copy, timeline, metadata)
+        return base
+
+    def _shown(self, pending: list[Change]) -> list[Change]:
+        # What follows a hidden outcome may depend on it, so any guess could be wrong.
+        before = takewhile(lambda change: change not in self._not_optimistic, pending)
+        return [change for change in before if change not in self._failed]
+
+
+def _copy(value: Any, kind: Any) -> Any:
+    """Msgspec copies many times faster than `deepcopy`; see `make bench-list`."""
+    with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
+        data = encode(value)
+        return msgspec.msgpack.decode(data, type=kind)  # noqa: TID251  (our own data)
+    return deepcopy(value)

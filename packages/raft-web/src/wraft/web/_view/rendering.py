@@ -1,0 +1,303 @@
+"""A page as a function of the state. Preact updates the DOM, see `_static/view.mjs`."""
+
+from __future__ import annotations
+
+import asyncio
+import importlib
+import inspect
+import re
+import weakref
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass
+from decimal import Decimal
+from functools import partial
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar, get_type_hints
+
+import msgspec
+
+from wraft.web.html import Child, Element, Node, nodes, with_event
+
+if TYPE_CHECKING:
+    from wraft.web.app import FullRoom, Page, Room
+    from wraft.web.elements import JsElement
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class App(Generic[T]):
+    """A state and the function that renders it. `entry` in `pyproject.toml` names this object.
+
+    :param make_state: returns a new, empty state; usually the state's class
+    :param view: returns the page's elements for `Room.optimistic_state`, which it must not modify.
+        It is called after each handler, and whenever the state, the route or the people change.
+    :param start: called once in each window, before the first view
+    :param missing_items: see `Page`
+    :param keeps_refused: let the view show refused changes instead of the shell. They stay in
+        `Room.changes`, even across reloads, until you call `Room.discard`.
+    """
+
+    make_state: Callable[[], T]
+    view: Callable[[T, Room[T]], Child]
+    _: KW_ONLY
+    start: Callable[[Room[T]], object] | None = None
+    missing_items: Callable[[T, T], Iterable[tuple[str, Any]]] | None = None
+    keeps_refused: bool = False
+
+    def __call__(self) -> Page:
+        """Create the page for one window. Called by the shell."""
+        return _ViewPage(self)
+
+
+def call_handler(element: Element, kind: str, value: Any, event: Any) -> object:
+    """Call an element's handler with the arguments that `wraft.web.html` documents.
+
+    :param value: the field's value, the form's fields or the key
+    :param event: the browser's event, or the DOM node for "mount"
+    :raises InvalidField: the person must correct a field of the form
+    """
+    result = _call(element.handlers[kind], kind, value, event)
+    if hasattr(type(result), "__command__"):
+        name = type(result).__name__
+        raise TypeError(
+            f"on_{kind} creates the command {name} without proposing it: use room.do.{name}"
+        )
+    return result
+
+
+def _call(handler: Any, kind: str, value: Any, event: Any) -> object:
+    if isinstance(handler, with_event):
+        return handler.handler(event)
+    match kind:
+        case "input" | "change":
+            return handler(value)
+        case "submit":
+            return handler(**typed_fields(handler, value))
+        case "key":
+            return handler[value]()
+        case "mount":
+            return handler(event)
+        case _:
+            return handler()
+
+
+class _Sent(weakref.ref[Element]):
+    """An element that JavaScript knows by its `id`."""
+
+    __slots__ = ("id",)
+    id: int
+
+
+class Encoder:
+    """Encodes elements as JSON for `view.mjs`.
+
+    An element with a key or a handler is sent only once, and referred to by its `id` afterwards.
+    JavaScript keeps it for as long as Python does.
+    """
+
+    def __init__(self) -> None:
+        self._sent: dict[int, _Sent] = {}
+        self._freed: list[_Sent] = []
+        self._shown: list[Node] = []  # keeps elements alive while their handlers can be called
+
+    def encode(self, content: Child) -> str:
+        """Return the ids to forget, and the nodes to show."""
+        shown = nodes([content])
+        # Do this first, because a new element can reuse the id of a freed one.
+        freed = []
+        while self._freed:
+            freed.append(self._freed.pop().id)
+            self._sent.pop(freed[-1], None)
+        known = len(self._sent)
+        try:
+            text = msgspec.json.encode((freed, self._list(shown))).decode()
+        except UnicodeEncodeError:  # a lone surrogate: JavaScript receives no new elements
+            while len(self._sent) > known:
+                self._sent.popitem()
+            raise
+        self._shown = shown
+        return text
+
+    def element(self, number: int) -> Element | None:
+        """Return the element with this id, if it still exists."""
+        sent = self._sent.get(number)
+        return None if sent is None else sent()
+
+    def _list(self, children: list[Node]) -> list[object]:
+        sent = self._sent
+        return [number if (number := id(one)) in sent else self._node(one) for one in children]
+
+    def _node(self, node: Node) -> object:
+        if not isinstance(node, Element):
+            return self._list(node) if isinstance(node, list) else node
+        fields = {"tag": node.tag, "props": node.attributes, "children": self._list(node.children)}
+        if node.key is None and not node.handlers:
+            return fields
+        sent = self._sent[id(node)] = _Sent(node, self._freed.append)
+        sent.id = id(node)
+        events = {
+            kind: "raw" if isinstance(one, with_event) else list(one) if kind == "key" else ""
+            for kind, one in node.handlers.items()
+        }
+        return {"id": sent.id, "key": node.key, "events": events, **fields}
+
+
+class _ViewPage:
+    """The `Page` of an `App`."""
+
+    viewable = True
+    _root: Root
+
+    def __init__(self, app: App[Any]) -> None:
+        self.make_state = app.make_state
+        self.missing_items = app.missing_items
+        self.keeps_refused = app.keeps_refused
+        self._app = app
+
+    def mount(self, room: FullRoom[Any], root: JsElement) -> None:
+        def view() -> Child:
+            room.cancel_refresh()  # After a handler, this also shows what it has proposed.
+            return self._app.view(room.optimistic_state, room)
+
+        self._root = Root(root, view, refresh=room.refresh, report=room.report)
+        if self._app.start is not None:
+            self._app.start(room)
+        self.refresh()
+
+    def refresh(self) -> None:
+        self._root.draw()
+
+
+class Root:
+    """Renders a view into a DOM element and dispatches its events. Requires a browser.
+
+    Use it instead of `App` in a page that decides for itself when to draw.
+
+    :param refresh: schedules a call of `draw`
+    :param report: called with any exception that a handler raises
+    """
+
+    def __init__(
+        self,
+        element: JsElement,
+        view: Callable[[], Child],
+        *,
+        refresh: Callable[[], object],
+        report: Callable[[Exception], None],
+    ) -> None:
+        self._view = view
+        self._refresh = refresh
+        self._report = report
+        self._encoder = Encoder()
+        self._tasks: set[asyncio.Future[Any]] = set()
+        # Only a browser has these modules. `boot.mjs` registers the second one.
+        proxy = importlib.import_module("pyodide.ffi").create_proxy(self._on_event)
+        self._show = importlib.import_module("wraft_view").mount(element, proxy)
+
+    def draw(self) -> None:
+        """Call the view, and update the DOM."""
+        self._show(self._encoder.encode(self._view()))
+
+    def _on_event(self, number: int, kind: str, value: str, event: Any, form: Any = None) -> bool:
+        """Call a handler and redraw. Return True on failure.
+
+        :param form: see `submission` in `view.mjs`
+        """
+        element = self._encoder.element(number)
+        if element is None:
+            return True
+        try:
+            given = msgspec.json.decode(value)  # noqa: TID251  (flat, from our own script)
+            result = call_handler(element, kind, given, event)
+            if inspect.isawaitable(result):
+                task = asyncio.ensure_future(result)
+                self._tasks.add(task)
+                task.add_done_callback(partial(self._on_done, form))
+            if kind == "mount" or inspect.iscoroutine(result):
+                self._refresh()  # after the task has begun
+            else:
+                self.draw()  # immediately, so that the next keystroke reaches a newly opened field
+        except InvalidField as error:
+            if not form.complain(*error.args):
+                self._report(error)
+            return True
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self._report(error)
+            return True
+        return False
+
+    def _on_done(self, form: Any, task: asyncio.Future[Any]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled() and isinstance(error := task.exception(), Exception):
+            self._report(error)
+            if form:
+                form.undo()
+        self._refresh()
+
+
+# --- the fields of a form -------------------------------------------------------------------------
+
+
+_ADVICE: Final = {"int": "Enter a whole number.", "float|decimal": "Enter a number, such as 2.5."}
+
+
+class InvalidField(Exception):
+    """A field's value is invalid. The arguments are the field's name and a message for the user."""
+
+
+def typed_fields(handler: Callable[..., object], fields: Mapping[str, object]) -> dict[str, object]:
+    """Convert each field to the annotation of the parameter that has its name.
+
+    :raises InvalidField: the user must correct a field
+    :raises TypeError: a field can never have the annotated type
+    """
+    while isinstance(handler, partial):
+        handler = handler.func
+    function = inspect.unwrap(handler)
+    return {name: _convert(name, value, _hint(function, name)) for name, value in fields.items()}
+
+
+def _hint(function: object, name: str) -> Any:
+    # One at a time: the type of another parameter may be imported only for type checkers.
+    with suppress(AttributeError, KeyError, NameError):
+        one = SimpleNamespace(__annotations__={name: function.__annotations__[name]})
+        return get_type_hints(one, getattr(function, "__globals__", {}), include_extras=True)[name]
+    return Any
+
+
+def _convert(name: str, value: object, kind: Any) -> object:
+    errors = []
+    for reading in _readings(value):
+        try:
+            result = msgspec.convert(reading, kind, strict=False)
+        except msgspec.ValidationError as error:
+            errors.append(str(error))
+            continue
+        if isinstance(result, (float, Decimal)) and not Decimal(result).is_finite():
+            raise InvalidField(name, _ADVICE["float|decimal"])
+        return result
+    message = errors[0]
+    if isinstance(value, (bool, list)) and ", got " in message:
+        raise TypeError(
+            f"The field {name} gives {value!r}, but its handler takes another type: {message}. "
+            "Checkboxes with value= give a list of values, and one without gives a bool"
+        )
+    if value in ("", None):
+        raise InvalidField(name, "Fill in this field.")
+    for kinds, advice in _ADVICE.items():
+        if re.match(rf"Expected `({kinds})\b[^`]*`, got|Invalid ({kinds}) ", message):
+            raise InvalidField(name, advice)
+    raise InvalidField(name, f"{message}.")
+
+
+def _readings(value: object) -> Iterator[object]:
+    """Yield the possible interpretations of a field's value, the most literal first."""
+    yield value
+    if value in ("", None):
+        yield from (None, "")
+    elif type(value) in {int, float}:
+        yield str(value)
+    elif isinstance(value, str) and re.fullmatch(r"([\d-]+T)?\d\d:\d\d", value):
+        yield f"{value}:00"  # Browsers leave out the seconds.

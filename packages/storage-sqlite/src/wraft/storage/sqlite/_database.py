@@ -1,0 +1,376 @@
+"""An open journal file: read once, then written in commits.
+
+All calls block. Only one thread at a time may use a `Database`.
+"""
+
+import ctypes
+import os
+import secrets
+import sqlite3
+import sys
+from array import array
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+from struct import Struct
+from typing import BinaryIO
+
+import filelock
+
+from wraft.core import Journal, StorageError
+from wraft.storage.sqlite._journal import (
+    ROWS,
+    DamageFound,
+    check_header,
+    create_journal,
+    in_use,
+    insert_records,
+    read_journal,
+    read_member,
+    translated,
+    write_checkpoint,
+)
+
+_LOG_LIMIT = 4 * 1024 * 1024
+"""SQLite truncates a longer write-ahead log to this many bytes."""
+
+LONG_LOG = 3 * 1024 * 1024
+"""The write-ahead log is merged into the file after about this many bytes.
+
+This is below `_LOG_LIMIT` so that the log is rarely truncated, because a commit that extends the
+log file takes twice as long as one that overwrites part of it.
+"""
+
+_FRAME = 4096 + 24
+"""The minimum that a commit adds to the log: one page and its header."""
+
+
+_connections: set[sqlite3.Connection] = set()
+"""All open connections in this process."""
+
+
+class Database:
+    """The journal in the file `path`, locked for this object. Creates the file if there is none.
+
+    :param node_id: the member's id, or None for the stored one (a random one in a new file)
+    :raises StorageError: the file cannot be used. Nothing was changed
+    """
+
+    def __init__(self, path: Path, cluster_name: str, node_id: str | None) -> None:
+        self.path = path
+        self._log = path.with_name(f"{path.name}-wal")
+        self._log_path = str(self._log)  # Converting a Path would add two calls to each commit.
+        self._last = 0
+        """The number of the newest record."""
+        self._log_size = 0
+        """About how many bytes the log has grown since it was last merged."""
+        with translated(path):
+            if not path.exists():
+                create_journal(path, cluster_name, node_id or secrets.token_hex(8))
+            self._lock = JournalLock(path)
+        try:
+            with translated(path):
+                check_header(path)
+                self._needs_log = self._log.exists()
+                """Whether the log may hold commits that are not in the file."""
+                check_log(self._log)
+                self._connection = _connect(path)
+        except BaseException:
+            self._lock.release()
+            raise
+        try:
+            with translated(path):
+                self.node_id = read_member(self._connection, path, cluster_name, node_id)
+                self._check_log_exists()
+        except BaseException:
+            self._release()
+            raise
+
+    def read(self) -> Journal:
+        """Read and check the whole journal. After an error, the file is closed.
+
+        :raises JournalDamaged: data is missing or changed
+        :raises StorageError: the file cannot be read
+        """
+        try:
+            with translated(self.path):
+                journal, self._last = read_journal(self._connection)
+        except BaseException:
+            self._release()
+            raise
+        return journal
+
+    def start_writing(self) -> None:
+        """Mark the member as running, after which a missing write-ahead log is an error.
+
+        Also empties the log, so that no stale frames follow the new ones.
+
+        :raises sqlite3.Error: the file cannot be written
+        """
+        self._needs_log = True
+        self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
+        self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+
+    def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
+        """Write a checkpoint, if given, and then records, in one durable commit.
+
+        :raises StorageError, sqlite3.Error: nothing of it is stored
+        """
+        # Use `access` rather than `stat` for the log. Since Linux 6.13, reading a file's times
+        # makes its next write store a precise timestamp, which costs some file systems an extra
+        # write per commit.
+        if not self._lock.is_valid() or not os.access(self._log_path, os.F_OK):
+            raise StorageError(
+                f"The journal {self.path} or its -wal was removed or replaced, so this member "
+                "has stopped writing. Put the files back, or start again as a new member."
+            )
+        if checkpoint is None and len(records) <= ROWS:
+            # One statement is its own transaction, without BEGIN and COMMIT.
+            insert_records(self._connection, self._last + 1, records)
+        else:
+            self._write_transaction(checkpoint, records)
+        self._last += len(records)
+        self._log_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the file is open here: not after `close`, and not in a forked child."""
+        return self._lock.is_held
+
+    @property
+    def is_log_long(self) -> bool:
+        """Whether `merge_log` is due."""
+        return self._log_size >= LONG_LOG
+
+    def merge_log(self) -> None:
+        """Copy the write-ahead log into the file, so that the next commit overwrites the log.
+
+        This takes several fsyncs. An error loses nothing: the log grows until the
+        next attempt, or until a commit finds the disk full.
+        """
+        with suppress(sqlite3.Error):
+            rows = self._connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
+            if rows and rows[0][0] == 0 and rows[0][1] == rows[0][2]:
+                self._log_size = 0
+
+    def close(self) -> None:
+        """Mark the member as stopped, and close the file."""
+        with suppress(sqlite3.Error):
+            if self._lock.is_valid():
+                self._connection.execute("UPDATE life SET running = 0 WHERE running")
+                self._needs_log = False
+        self._release()
+
+    def _release(self) -> None:
+        if not self.is_open:
+            return
+        try:
+            with suppress(sqlite3.Error):
+                # SQLite merges the log into the file and removes it.
+                self._connection.close()
+            _connections.discard(self._connection)
+            if self._needs_log and self._lock.is_valid():
+                with suppress(OSError):
+                    # The file still says that a log is needed. An empty one satisfies that.
+                    self._log.touch(0o600)
+        finally:
+            self._lock.release()
+
+    def _write_transaction(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
+        connection = self._connection
+        connection.execute("BEGIN IMMEDIATE")
+        try:
+            if checkpoint is not None:
+                write_checkpoint(connection, self._last, checkpoint)
+            insert_records(connection, self._last + 1, records)
+            connection.execute("COMMIT")
+        except BaseException:
+            if connection.in_transaction:
+                connection.execute("ROLLBACK")
+            raise
+
+    def _check_log_exists(self) -> None:
+        rows = self._connection.execute("SELECT running FROM life").fetchall()
+        if rows not in ([(0,)], [(1,)]):
+            raise DamageFound("it does not say whether its member runs")
+        if rows == [(1,)] and not self._needs_log:
+            raise DamageFound(
+                f"{self._log.name} is missing. It has the newest records, because the member was "
+                "killed. Put it back beside the file. If another program has opened the file since "
+                "then, it has merged them: see the README"
+            )
+
+
+def _connect(path: Path) -> sqlite3.Connection:
+    connection = sqlite3.connect(
+        path, timeout=0, isolation_level=None, check_same_thread=False, cached_statements=256
+    )
+    try:
+        # Exclusive before the first access: then SQLite needs no shared memory file.
+        connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+        (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
+        if mode != "wal":
+            raise DamageFound(f"SQLite uses journal mode {mode}, not wal")
+        connection.execute("PRAGMA synchronous = FULL")
+        # On macOS, `fsync` leaves the data in the drive's cache. Other systems ignore this.
+        connection.execute("PRAGMA fullfsync = ON")
+        connection.execute(f"PRAGMA journal_size_limit = {_LOG_LIMIT}")
+        # Otherwise SQLite would merge the log in the middle of some commit.
+        connection.execute("PRAGMA wal_autocheckpoint = 0")
+        # Some builds would overwrite everything that a checkpoint replaces, doubling its time.
+        connection.execute("PRAGMA secure_delete = FAST")
+        connection.execute("PRAGMA trusted_schema = OFF")
+        connection.execute("BEGIN IMMEDIATE")
+        connection.execute("ROLLBACK")
+    except BaseException:
+        connection.close()
+        raise
+    _connections.add(connection)
+    return connection
+
+
+def _leave_to_parent() -> None:
+    """In a forked child, never close the parent's connections, not even when Python exits.
+
+    Closing one would remove the log that the parent is writing, so we leak a reference to each.
+    """
+    while _connections:
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(_connections.pop()))
+
+
+if hasattr(os, "register_at_fork"):  # not on Windows
+    os.register_at_fork(after_in_child=_leave_to_parent)
+
+
+# --- the lock that gives a file to one storage at a time -----------------------------------------
+
+_locked: set[tuple[int, int]] = set()
+"""Device and inode of each journal that this process has locked."""
+
+
+class JournalLock:
+    """Locks a journal for one storage, until `release` or until the process ends.
+
+    SQLite's own lock is not enough, because this package reads the file before SQLite opens it. We
+    therefore lock a separate `-lock` file next to the journal. A forked child does not hold it.
+
+    Closing a file releases all of the process's POSIX locks on it, including SQLite's, so no
+    other storage in this process may read the journal, not even through a hard link.
+
+    :raises StorageInUse: another storage holds the lock
+    :raises OSError: the journal does not exist, or the lock file cannot be written
+    """
+
+    __slots__ = ("_inode", "_lock", "_path")
+
+    def __init__(self, path: Path) -> None:
+        self._path = str(path)
+        self._inode = inode(self._path)
+        if self._inode in _locked:
+            raise in_use(path)
+        # Another thread releases it. A soft lock would outlast a killed process.
+        self._lock = filelock.FileLock(
+            f"{path}-lock", mode=0o600, thread_local=False, fallback_to_soft=False
+        )
+        try:
+            self._lock.acquire(blocking=False)
+        except filelock.Timeout:
+            raise in_use(path) from None
+        _locked.add(self._inode)
+
+    @property
+    def is_held(self) -> bool:
+        """Whether this process has the lock: not after `release`, and not in a forked child."""
+        return self._lock.is_locked
+
+    def is_valid(self) -> bool:
+        """Whether this process has the lock, and the path still leads to the same journal."""
+        try:
+            return self._lock.is_locked and inode(self._path) == self._inode
+        except OSError:
+            return False
+
+    def release(self) -> None:
+        """Release the lock. Call it once, after SQLite has closed the file."""
+        _locked.discard(self._inode)
+        self._lock.release()
+
+
+def inode(path: str) -> tuple[int, int]:
+    """Identify the file at `path`, to detect its replacement. Raises `OSError` if it is gone."""
+    found = os.stat(path)  # noqa: PTH116  each commit calls it, and Path adds three calls
+    return found.st_dev, found.st_ino
+
+
+# --- checking the write-ahead log of a killed member ---------------------------------------------
+
+_LOG_HEADER = Struct(">8I")
+_FRAME_HEADER = Struct(">6I")
+_BIG_ENDIAN = 0x377F0683
+_LITTLE_ENDIAN = 0x377F0682
+_MASK = 0xFFFFFFFF
+
+_Sums = tuple[int, int]
+
+
+def check_log(path: Path) -> int:
+    """Check a write-ahead log, and return how many frames are valid. A missing log has none.
+
+    SQLite reads the log up to the first frame with a bad checksum, and assumes that a crash cut off
+    the rest. But each commit is fsynced before the next one starts, so if a complete commit and
+    another frame follow the bad frame, it was acknowledged and has been damaged since. Damage to
+    the very last commit is indistinguishable from a crash.
+
+    The format is in section 4 of SQLite's "Database File Format". Takes about 0.1 ms per page.
+
+    :raises DamageFound: an acknowledged commit cannot be read
+    :raises OSError: the file cannot be read
+    """
+    with suppress(FileNotFoundError), path.open("rb") as file:
+        head = file.read(_LOG_HEADER.size)
+        if len(head) == _LOG_HEADER.size and file.peek(1):
+            return _check_frames(file, head)
+    return 0
+
+
+def _check_frames(file: BinaryIO, head: bytes) -> int:
+    magic, _, page_size, _, *rest = _LOG_HEADER.unpack(head)
+    salts, sums = tuple(rest[:2]), (rest[2], rest[3])
+    swap = (magic == _BIG_ENDIAN) != (sys.byteorder == "big")
+    # SQLite fsyncs the header before it writes the first frame.
+    if magic not in {_BIG_ENDIAN, _LITTLE_ENDIAN} or _add((0, 0), head[:24], swap=swap) != sums:
+        raise DamageFound("the header of its write-ahead log has changed")
+    number = 0
+    # The first wrong frame, and the first commit at or after it. Zero if there is none yet.
+    wrong = commit = 0
+    while True:
+        frame_head = file.read(_FRAME_HEADER.size)
+        page = file.read(page_size)
+        if len(page) < page_size:
+            return wrong - 1 if wrong else number
+        number += 1
+        frame = _FRAME_HEADER.unpack(frame_head)
+        # Frames with other salts are left over from an earlier use of the log.
+        is_current = frame[2:4] == salts
+        if not wrong:
+            sums = _add(_add(sums, frame_head[:8], swap=swap), page, swap=swap)
+            if not is_current or sums != frame[4:]:
+                wrong = number
+        elif commit and is_current:
+            raise DamageFound(
+                f"page {wrong} of its write-ahead log has changed since it was acknowledged"
+            )
+        if wrong and not commit and is_current and frame[1]:
+            commit = number
+
+
+def _add(sums: _Sums, data: bytes, *, swap: bool) -> _Sums:
+    """Continue SQLite's checksum over `data`."""
+    words = array("I", data)
+    if swap:
+        words.byteswap()
+    first, second = sums
+    for even, odd in zip(words[::2], words[1::2], strict=True):
+        first = (first + even + second) & _MASK
+        second = (second + odd + first) & _MASK
+    return first, second

@@ -1,0 +1,146 @@
+"""Combines several transports, such as TCP between servers and WebRTC to browser windows.
+
+A peer is connected if any of the transports has a connection to it, and messages use the first
+transport that does. The others drop their connection to that peer if they can, and reconnect when
+it is needed again.
+"""
+
+import sys
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Protocol, runtime_checkable
+
+from wraft.transport.common.unstable.events import PeerState, PeerStats
+
+
+class PartTransport(Protocol):
+    """A part of a `CombinedTransport`. See wraft.core's `Transport` and its extensions."""
+
+    max_payload: int
+
+    def set_incarnation(
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
+    ) -> None:
+        """Set the member's incarnation."""
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only."""
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Begin to connect."""
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message."""
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about the peers."""
+
+    async def stop(self) -> None:
+        """Close everything."""
+
+
+@runtime_checkable
+class ExcludingTransport(Protocol):
+    """A transport that can leave peers to another one."""
+
+    def exclude_peers(self, peers: frozenset[str]) -> None:
+        """Stop connecting to these peers, which another transport reaches. Replaces the old set."""
+
+
+class CombinedTransport:
+    """Combines transports into one `Transport`, `FencingTransport` and `SelectiveTransport`.
+
+    :param parts: any number of transports that have not been started, in order of preference
+    """
+
+    def __init__(self, *parts: PartTransport) -> None:
+        self.parts: Sequence[PartTransport] = parts
+        """The transports, in order of preference."""
+        self.max_payload = min((part.max_payload for part in parts), default=sys.maxsize)
+        """The size in bytes of the largest message that `send` accepts."""
+        self._connected: dict[PartTransport, frozenset[str]] = dict.fromkeys(parts, frozenset())
+        """The connected peers of each transport."""
+        self._senders: dict[str, Callable[[str, bytes], bool]] = {}
+        """The `send` of the first transport that has connected each peer."""
+        self._peers_changed: Callable[[frozenset[str]], None]
+        self._is_superseded = False
+
+    def set_incarnation(
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
+    ) -> None:
+        """Set the member's incarnation, before `start`. See wraft.core's `FencingTransport`."""
+
+        def superseded_once() -> None:
+            if not self._is_superseded:
+                self._is_superseded = True
+                superseded()
+
+        for part in self.parts:
+            part.set_incarnation(number, nonces, superseded_once)
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
+        for part in self.parts:
+            part.choose_peers(needed, accept_others=accept_others)
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Start all transports. If one cannot start, stop the others and raise its error."""
+        self._peers_changed = peers_changed
+        try:
+            for part in self.parts:
+                await part.start(node_id, deliver, partial(self._on_peers, part))
+        except BaseException:
+            await self.stop()
+            raise
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message. Returns False if the peer is not connected or the send queue is full.
+
+        :raises ValueError: the payload is larger than `max_payload`.
+        """
+        if len(payload) > self.max_payload:
+            raise ValueError(
+                f"the payload has {len(payload)} bytes, but at most {self.max_payload} are allowed"
+            )
+        send = self._senders.get(peer)
+        return send is not None and send(peer, payload)
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about all peers, from the transport that is used for each."""
+        stats: dict[str, PeerStats] = {}
+        for part in self.parts:
+            for peer, found in part.stats().items():
+                if peer not in stats or stats[peer].state is not PeerState.CONNECTED:
+                    stats[peer] = found
+        return dict(sorted(stats.items()))
+
+    async def stop(self) -> None:
+        """Stop all transports. Idempotent."""
+        for part in self.parts:
+            await part.stop()
+
+    def _on_peers(self, changed: PartTransport, peers: frozenset[str]) -> None:
+        """Report the peers, and tell the later transports which ones they need not connect to."""
+        self._connected[changed] = peers
+        before = self._senders.keys()
+        self._senders = {
+            peer: part.send for part in reversed(self.parts) for peer in self._connected[part]
+        }
+        if before != self._senders.keys():
+            self._peers_changed(frozenset(self._senders))
+        later = self.parts[self.parts.index(changed) + 1 :]
+        elsewhere = frozenset[str]()
+        for part in self.parts:
+            if part in later and isinstance(part, ExcludingTransport):
+                part.exclude_peers(elsewhere)
+            elsewhere |= self._connected[part]

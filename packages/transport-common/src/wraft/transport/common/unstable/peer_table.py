@@ -1,0 +1,139 @@
+"""A member's table of connections, one per peer.
+
+The table reports each connection that starts or ends. Each transport adds the logic for opening and
+choosing connections.
+"""
+
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from wraft.transport.common.unstable.events import (
+    Callbacks,
+    ConnectionFailed,
+    LossReason,
+    PeerConnected,
+    PeerLost,
+    PeerState,
+    PeerStats,
+    SupersededBy,
+)
+from wraft.transport.common.unstable.fencing import Fence, Peering
+from wraft.transport.common.unstable.framing import Incarnation, Yielded
+from wraft.transport.common.unstable.peer_protocol import (
+    LEAVING,
+    Channel,
+    ConnectionSettings,
+    PeerProtocol,
+)
+
+NEWER_RUNS = "a newer incarnation of the peer is running"
+"""Why the connection to an older one ends."""
+
+PeeringT = TypeVar("PeeringT", bound=Peering)
+
+
+class PeerTable(Generic[PeeringT]):
+    """The connections of `member`. A subclass adds each one that it uses to `current`."""
+
+    def __init__(
+        self,
+        member: str,
+        *,
+        fence: Fence,
+        callbacks: Callbacks[PeerConnected | PeerLost | ConnectionFailed | SupersededBy],
+        clock: Callable[[], float],
+        settings: ConnectionSettings,
+    ) -> None:
+        self.connected: dict[str, PeerProtocol] = {}
+        """The connections that are ready for messages."""
+        self.current: dict[str, PeeringT] = {}
+        """The connections in use, including those that are still in their handshake."""
+        self._member = member
+        self._fence = fence
+        self._callbacks = callbacks
+        self._clock = clock
+        self._settings = settings
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about all connections in use."""
+        return {peer: _stats_of(peering.protocol) for peer, peering in sorted(self.current.items())}
+
+    def drop(self, peering: PeeringT, reason: LossReason, detail: str) -> None:
+        """Close a connection in use, and report that it ended."""
+        peering.protocol.close(f"{reason}: {detail}")
+        peering.connection.close()
+        self._remove(peering, reason, detail)
+
+    def drop_older(self, peering: PeeringT) -> None:
+        """Close a connection in use to an older incarnation of the peer, which is told why."""
+        self._supersede(peering)
+        self._remove(peering, LossReason.RESTARTED, NEWER_RUNS)
+
+    def yield_to(self, own: Incarnation, newer: Incarnation, stop: Callable[[], None]) -> None:
+        """Tell the peers and the user that a newer incarnation of this member runs, and `stop`."""
+        if self._callbacks.stopped:
+            return
+        for protocol in self.connected.values():
+            protocol.send_ahead(Yielded(self._member, own))
+        self._callbacks.emit(SupersededBy(newer.number))
+        stop()
+        self._callbacks.superseded()
+
+    def close(self) -> None:
+        """Close all connections, also those to older incarnations, and report nothing."""
+        self.connected.clear()
+        for peering in self.current.values():
+            peering.protocol.close(LEAVING)
+            peering.connection.close()
+        self.current.clear()
+        self._fence.stop()
+
+    def _make_protocol(self, peer: str, channel: Channel) -> PeerProtocol:
+        return PeerProtocol(
+            self._member,
+            peer,
+            channel,
+            settings=self._settings,
+            clock=self._clock,
+            deliver=self._callbacks.deliver,
+            on_connected=self._on_connected,
+            on_ended=self._on_ended,
+            on_incarnation_frame=self._fence.on_frame,
+            incarnation=self._fence.own,
+        )
+
+    def _on_connected(self, protocol: PeerProtocol) -> None:
+        self.connected[protocol.peer] = protocol
+        self._fence.inform(protocol)
+        self._callbacks.emit(PeerConnected(protocol.peer))
+        self._callbacks.peers_changed(frozenset(self.connected))
+
+    def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
+        peering = self.current.get(protocol.peer)
+        if peering is not None and peering.protocol is protocol:
+            self.drop(peering, reason, detail)
+
+    def _remove(self, peering: PeeringT, reason: LossReason, detail: str) -> None:
+        peer = peering.protocol.peer
+        del self.current[peer]
+        if self.connected.pop(peer, None) is None:
+            self._callbacks.emit(ConnectionFailed(peer, reason, detail))
+            return
+        self._callbacks.emit(PeerLost(peer, reason, detail))
+        self._callbacks.peers_changed(frozenset(self.connected))
+
+    def _supersede(self, older: PeeringT) -> None:
+        """Tell an older incarnation of a peer that a newer one runs, and close its connection."""
+        peer = older.protocol.peer
+
+        def on_yielded() -> None:
+            if (protocol := self.connected.get(peer)) is not None:
+                self._fence.inform(protocol)
+
+        if (newest := self._fence.seen.newest(peer)) is not None:
+            self._fence.close_superseded(self._clock(), older, newest, on_yielded)
+
+
+def _stats_of(protocol: PeerProtocol) -> PeerStats:
+    state = PeerState.CONNECTED if protocol.connected else PeerState.CONNECTING
+    return PeerStats(state, protocol.buffered, protocol.round_trip)

@@ -1,0 +1,411 @@
+"""Connects a program that is not a member to one member of a cluster at a time."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import time
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from wraft.transport.common import AddressReport, ConnectionSettings
+from wraft.transport.common.unstable.client_token import ClientToken, Verdict
+from wraft.transport.common.unstable.framing import FrameError
+from wraft.transport.tcp._addresses import (
+    Address,
+    AddressBook,
+    Addresses,
+    parse_address,
+    parse_addresses,
+)
+from wraft.transport.tcp._certificates import Certificates, Keyring, NoCertificate
+from wraft.transport.tcp._client_connection import ClientConnection
+from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection, explain
+from wraft.transport.tcp._control_frames import (
+    CLIENT,
+    Identity,
+    NotAccepted,
+    decode_answer,
+    decode_info,
+    encode_hello,
+)
+from wraft.transport.tcp._dialer import Resolver
+
+_HEAD_START: Final = 1.0
+"""Seconds that an address has to answer before the next one is tried, too."""
+_HEAD_START_AFTER_LOSS: Final = 0.25
+"""The same after a member was lost: several of the addresses may be its own (RFC 8305, 5)."""
+
+
+class NoMemberFound(ConnectionError):
+    """No member could be reached. The message gives the reason for each address."""
+
+    def __init__(
+        self, errors: Mapping[Address, str], *, is_final: bool, token_ended: str = ""
+    ) -> None:
+        each = "; ".join(f"{address}: {why}" for address, why in errors.items())
+        super().__init__(token_ended or each)
+        self.has_token_ended = bool(token_ended)
+        """An authenticated member reported that the token is revoked or has expired."""
+        self.is_final = is_final or self.has_token_ended
+        """The token has ended, or every address rejected the client (which is not
+        authenticated)."""
+
+
+class TcpClient:
+    """Connects to a member at one of the given addresses, and learns the other members' addresses.
+
+    Use it in a single event loop. See `TcpTransport` for the remaining parameters.
+
+    :param credential: a token, or the cluster keys of an operator
+    :param addresses: member addresses, tried in order until one works. All IP addresses of a host
+        name are tried
+    :raises ValueError: an address or the key is malformed
+    """
+
+    def __init__(
+        self,
+        credential: ClientToken | str | Sequence[str],
+        addresses: str | Sequence[str],
+        *,
+        certificates: Certificates | None = None,
+        settings: ConnectionSettings | None = None,
+    ) -> None:
+        self._given = parse_addresses(addresses)
+        if not self._given:
+            raise ValueError("no address: pass the address of a member, such as db1.example:7400")
+        self._prover: ClientToken | Keyring
+        if isinstance(credential, ClientToken):
+            self._prover = credential
+            self._certificates = certificates or NoCertificate()
+        else:
+            self._prover = self._certificates = Keyring(credential, certificates)
+        self._settings = settings or ConnectionSettings()
+        self._id = secrets.token_hex(8)
+        self._book = AddressBook(self._id)
+        self._last: Address | None = None
+        self._last_endpoints: dict[Address, Address] = {}
+        """The IP address at which each address was last reached."""
+
+    async def connect(
+        self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
+    ) -> ClientConnection:
+        """Connect to the next member that answers.
+
+        If an address does not answer within a second (less after a lost connection), the next one
+        is tried concurrently.
+
+        :param on_message: called with each message, possibly before this returns
+        :param on_ended: called with the reason when the connection ends, unless you close it
+        :raises NoMemberFound: no member was reached at any known address
+        """
+        addresses = self._next_addresses()
+        waiting: deque[tuple[Address, Address | None]] = deque((one, None) for one in addresses)
+        attempts: dict[asyncio.Task[ClientConnection], _Attempt] = {}
+        errors: dict[Address, str] = {}
+        refused: set[Address] = set()
+        token_ended = ""
+        head_start = _HEAD_START if self._last is None else _HEAD_START_AFTER_LOSS
+
+        async def reach(attempt: _Attempt) -> ClientConnection:
+            address = attempt.address
+            if attempt.endpoint is None:
+                endpoints = _rotate(await _resolve(address), self._last_endpoints.get(address))
+                attempt.endpoint, *others = endpoints
+                waiting.extendleft((address, other) for other in reversed(others))
+            return await attempt.connect(self._certificates)
+
+        try:
+            while waiting or attempts:
+                if is_starting := bool(waiting):
+                    attempt = _Attempt(
+                        *waiting.popleft(),
+                        self._id,
+                        self._prover,
+                        self._settings,
+                        learn=self._book.merge,
+                        on_message=on_message,
+                        on_ended=on_ended,
+                    )
+                    attempts[asyncio.create_task(reach(attempt))] = attempt
+                done, _ = await asyncio.wait(
+                    attempts, timeout=head_start, return_when=asyncio.FIRST_COMPLETED
+                )
+                if token_ended and not (is_starting or done):
+                    break  # The others had their chance: the clock of one member may be wrong.
+                for task in done:
+                    attempt = attempts.pop(task)
+                    address = attempt.address
+                    try:
+                        client_connection = task.result()
+                    except OSError as error:  # also a TimeoutError
+                        if address not in refused:  # A refusal says more than a closed port.
+                            errors[address] = explain(error)
+                        if attempt.is_refused:
+                            refused.add(address)
+                        token_ended = token_ended or attempt.token_ended
+                    else:
+                        self._last = address
+                        self._last_endpoints[address] = attempt.endpoint or address
+                        return client_connection
+        finally:
+            await _end(attempts)
+        in_order = {address: errors[address] for address in addresses if address in errors}
+        raise NoMemberFound(in_order, is_final=refused == set(addresses), token_ended=token_ended)
+
+    def _next_addresses(self) -> list[Address]:
+        """Return all known addresses, beginning after the one that was reached last."""
+        book = self._book
+        learned = [address for peer in book.entries for address in book.addresses_of(peer)]
+        return _rotate(list(dict.fromkeys([*self._given, *learned])), self._last)
+
+
+def _rotate(addresses: list[Address], last: Address | None) -> list[Address]:
+    """Return the addresses, beginning after `last`."""
+    start = addresses.index(last) + 1 if last in addresses else 0
+    return addresses[start:] + addresses[:start]
+
+
+async def _resolve(address: Address) -> list[Address]:
+    """Return all IP addresses of a name. asyncio would stay with the first that accepts TCP."""
+    async with asyncio.timeout(CONNECT_TIMEOUT):
+        return [Address(host, port) for _, host, port in await Resolver().resolve(address)]
+
+
+class _Attempt:
+    """One attempt to connect, and the connection that it leads to: a `ConnectionOwner`."""
+
+    def __init__(
+        self,
+        address: Address,
+        endpoint: Address | None,
+        own: str,
+        prover: ClientToken | Keyring,
+        settings: ConnectionSettings,
+        *,
+        learn: Callable[[Mapping[str, Addresses]], None],
+        on_message: Callable[[bytes], None],
+        on_ended: Callable[[str], None],
+    ) -> None:
+        self.address = address
+        self.endpoint = endpoint
+        """The IP address to connect to; None until the name is resolved."""
+        self.is_refused = False
+        """The other end has a different cluster key, or does not know the token."""
+        self.token_ended = ""
+        """Why the token is not valid any more, if a member has said so with its proof."""
+        self.report = AddressReport(address=str(address))
+        """The member, if any, that proved the cluster key at this address."""
+        self._sent_at = 0.0
+        self._own = own
+        self._prover = prover
+        self._settings = settings
+        self._learn = learn
+        self._on_message = on_message
+        self._on_ended = on_ended
+        self._loop = asyncio.get_running_loop()
+        self._client_connection: ClientConnection | None = None
+        self._is_ready = False
+        self._check_certificate: Callable[[], None] = lambda: None
+        self._timer: asyncio.TimerHandle | None = None
+
+    async def connect(self, certificates: Certificates) -> ClientConnection:
+        """Connect, and wait until the connection is ready.
+
+        :raises OSError: this failed
+        """
+        async with asyncio.timeout(CONNECT_TIMEOUT):
+            return await self._connect(certificates)
+
+    async def _connect(self, certificates: Certificates) -> ClientConnection:
+        _, connection = await self._loop.create_connection(
+            lambda: TlsConnection(self, certificates.current(), server=False),
+            *(self.endpoint or self.address),
+        )
+        try:
+            await connection.settled
+        except asyncio.CancelledError:
+            connection.abort()
+            raise
+        self.is_refused = self.is_refused or connection.is_refused
+        if self._client_connection is None or not self._is_ready:
+            raise ConnectionError(connection.error)
+        self._check_certificate = lambda: connection.check_certificate(certificates.current())
+        return self._client_connection
+
+    def on_accepted(self, connection: TlsConnection) -> None:
+        """See `ConnectionOwner`. A client accepts none."""
+
+    def on_encrypted(self, connection: TlsConnection) -> None:
+        if isinstance(self._prover, ClientToken):
+            connection.send_control(encode_hello(self._prover, self._own, *connection.ends))
+            return
+        self._sent_at = time.time()
+        identity = Identity(
+            role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
+        )
+        connection.send_control(
+            self._prover.prover_of(connection.protocol).encode(identity, *connection.ends)
+        )
+
+    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
+        if connection.is_proved:
+            self._learn(decode_info(frame).book)
+            return
+        member = self._recognize(connection, frame)
+        connection.is_proved = True
+        self._client_connection = ClientConnection(
+            connection,
+            own=self._own,
+            peer=member,
+            settings=self._settings,
+            clock=self._loop.time,
+            on_connected=self._connected,
+            on_ended=self._ended,
+        )
+        self._client_connection.on_message = self._on_message
+        self._tick()
+
+    def _recognize(self, connection: TlsConnection, frame: bytes) -> str:
+        """Return the member that has sent this first frame.
+
+        :raises FrameError: it is not a member, or rejects this client
+        """
+        if not isinstance(self._prover, ClientToken):
+            try:
+                prover = self._prover.prover_of(connection.protocol)
+                identity = prover.decode(frame, *connection.ends)
+            except NotAccepted as error:
+                self.is_refused = True
+                raise FrameError(str(error)) from error
+            between = (self._sent_at + time.time()) / 2
+            self.report = replace(
+                self.report,
+                member=identity.member,
+                clock_ahead=identity.clock - between if identity.clock else 0.0,
+                certificate_expires=connection.chain.expires,
+            )
+            return identity.member
+        answer = decode_answer(frame, self._prover, self._own, *connection.ends)
+        if answer.member is not None:
+            return answer.member
+        self._learn(answer.book)
+        reason = answer.verdict.explain(self._prover.id)
+        self.is_refused = answer.verdict is not Verdict.UNAVAILABLE
+        if answer.verdict in {Verdict.REVOKED, Verdict.EXPIRED}:
+            self.token_ended = reason
+        raise FrameError(reason)
+
+    def on_lost(self, _connection: TlsConnection, detail: str) -> None:
+        if self._client_connection is not None:
+            self._client_connection.lose(detail)
+
+    def on_released(self, _connection: TlsConnection) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def _connected(self, _client_connection: ClientConnection) -> None:
+        self._is_ready = True
+
+    def _ended(self, reason: str) -> None:
+        if self._is_ready:
+            self._on_ended(reason)
+
+    def _tick(self) -> None:
+        self._check_certificate()
+        if self._client_connection is not None:
+            self._client_connection.tick(self._loop.time())
+        self._timer = self._loop.call_later(self._settings.ping_interval, self._tick)
+
+
+async def _end(attempts: Collection[asyncio.Task[ClientConnection]]) -> None:
+    """End the attempts that another one has overtaken."""
+    for task in attempts:
+        task.cancel()
+    for result in await asyncio.gather(*attempts, return_exceptions=True):
+        if isinstance(result, ClientConnection):
+            result.close("another member was faster")
+
+
+# ------------------------------------------------------------------------------------------- probes
+
+
+_PROBE_TIMEOUT: Final = 3.0
+"""Seconds that an address has to answer."""
+
+
+async def probe(
+    keyring: Keyring,
+    addresses: Iterable[Address],
+    book: Mapping[str, Addresses],
+    members: Collection[str] = (),
+) -> list[AddressReport]:
+    """Connect to all these addresses, and to those that the members who answer know.
+
+    :param addresses: the addresses that the user specified
+    :param book: the addresses learned from members
+    :param members: probe only these members, as address books also list removed ones. If empty,
+        probe all
+    """
+    owners = dict.fromkeys(map(str, addresses), "")
+    reports: dict[str, list[AddressReport]] = {}
+    _add(owners, book, members)
+    while waiting := owners.keys() - reports.keys():
+        books: list[Mapping[str, Addresses]] = []
+        found = await asyncio.gather(*(_probe(one, keyring, books.append) for one in waiting))
+        for address, each in zip(waiting, found, strict=True):
+            reports[address] = [replace(r, address=address, owner=owners[address]) for r in each]
+        for told in books:
+            _add(owners, told, members)
+    return [report for address in owners for report in reports[address]]
+
+
+async def _probe(
+    address: str, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
+) -> list[AddressReport]:
+    """Return a report for each member at the IP addresses of a name, or else one failure."""
+    try:
+        async with asyncio.timeout(_PROBE_TIMEOUT):
+            endpoints = await _resolve(parse_address(address))
+    except ValueError as error:
+        return [AddressReport(address=address, error=str(error))]
+    except OSError as error:
+        return [AddressReport(address=address, error=explain(error))]
+    reports = await asyncio.gather(*(_probe_endpoint(one, keyring, learn) for one in endpoints))
+    members = {report.member: report for report in reports if report.member}
+    reason = "; ".join(dict.fromkeys(report.error for report in reports))
+    return list(members.values()) or [AddressReport(address=address, error=reason)]
+
+
+async def _probe_endpoint(
+    endpoint: Address, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
+) -> AddressReport:
+    attempt = _Attempt(
+        endpoint,
+        endpoint,
+        secrets.token_hex(8),
+        keyring,
+        ConnectionSettings(),
+        learn=learn,
+        on_message=lambda _: None,
+        on_ended=lambda _: None,
+    )
+    try:
+        async with asyncio.timeout(_PROBE_TIMEOUT):
+            client_connection = await attempt.connect(keyring)
+        client_connection.close("the probe has ended")
+    except OSError as error:
+        if not attempt.report.member:  # Otherwise it is a member that takes no more clients.
+            return replace(attempt.report, error=explain(error))
+    return attempt.report
+
+
+def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collection[str]) -> None:
+    for member, entry in book.items():
+        if members and member not in members:
+            continue
+        for address in entry.addresses:
+            owners[address] = owners.get(address) or member

@@ -1,0 +1,182 @@
+"""The TCP connections to all peers.
+
+Two members may dial each other at the same time. The one with the smaller id, the *chooser*,
+selects a connection by sending the first protocol frame on it, and the other follows.
+
+The chooser keeps its current connection unless the peer has restarted or reports having lost it, so
+it never abandons a good connection for one that was started earlier.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from wraft.transport.common import (
+    AddressFailed,
+    ConnectionFailed,
+    ConnectionSettings,
+    LossReason,
+    OlderIncarnationSeen,
+    PeerConnected,
+    PeerLost,
+    SupersededBy,
+)
+from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable.fencing import Comparison, Fence
+from wraft.transport.common.unstable.framing import SUPERSEDED, Superseded, decode
+from wraft.transport.common.unstable.peer_protocol import PeerProtocol
+from wraft.transport.common.unstable.peer_table import PeerTable
+from wraft.transport.tcp._connection import TlsConnection
+from wraft.transport.tcp._control_frames import Identity, PeerInfo
+
+TcpEvent = (
+    PeerConnected
+    | PeerLost
+    | ConnectionFailed
+    | SupersededBy
+    | OlderIncarnationSeen
+    | AddressFailed
+)
+"""The events of a TCP transport."""
+
+_SUPERSEDED: Final = bytes([SUPERSEDED])
+
+
+class Peering:
+    """A connection to a peer.
+
+    :param identity: the peer's
+    :param name: the connection's, which the server has chosen
+    """
+
+    __slots__ = ("connection", "identity", "info", "name", "protocol")
+
+    def __init__(
+        self, connection: TlsConnection, identity: Identity, name: str, protocol: PeerProtocol
+    ) -> None:
+        self.connection = connection
+        self.identity = identity
+        self.name = name
+        self.protocol = protocol
+        self.info: PeerInfo | None = None
+        """What the peer said last."""
+
+    @property
+    def peer(self) -> str:
+        """The member at the other end."""
+        return self.identity.member
+
+    @property
+    def receive(self) -> Callable[[bytes], None]:
+        """Called with each frame of the peer protocol."""
+        return self.connection.receive
+
+    @receive.setter
+    def receive(self, receive: Callable[[bytes], None]) -> None:
+        self.connection.receive = receive
+
+
+# mypy checks the bound before it knows the types of the properties of `Peering`.
+class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
+    """Chooses one TCP connection to each peer.
+
+    :param wants: whether a connection is allowed, and needed by this member or by the peer
+    """
+
+    def __init__(
+        self,
+        member: str,
+        *,
+        fence: Fence,
+        callbacks: Callbacks[TcpEvent],
+        clock: Callable[[], float],
+        settings: ConnectionSettings,
+        wants: Callable[[Peering], bool],
+    ) -> None:
+        super().__init__(
+            member,
+            fence=fence,
+            callbacks=callbacks,
+            clock=clock,
+            settings=settings,
+        )
+        self._wants = wants
+        self._lost: dict[str, str] = {}
+        """The name of the latest connection to each peer that this member has lost."""
+
+    def last_lost(self, peer: str) -> str:
+        return self._lost.get(peer, "")
+
+    # --------------------------------------------------------------------------------- a connection
+
+    def add(self, connection: TlsConnection, identity: Identity, name: str) -> Peering | None:
+        """Add an authenticated connection. Returns None if it leads to an older incarnation."""
+        peer = identity.member
+        peering = Peering(connection, identity, name, self._make_protocol(peer, connection))
+        comparison = self._fence.seen.add(peer, identity.incarnation)
+        if comparison is Comparison.OLDER:
+            self._supersede(peering)
+            return None
+        if comparison is Comparison.NEWER and peer in self.current:
+            self.drop_older(self.current[peer])
+        peering.receive = partial(self._on_first_frame, peering)
+        return peering
+
+    def choose(self, peering: Peering, info: PeerInfo) -> None:
+        """Handle the peer's first `PeerInfo`. The chooser then uses the connection or closes it."""
+        peering.info = info
+        if self._member > peering.peer:
+            return
+        current = self.current.get(peering.peer)
+        if not self._wants(peering) or (
+            current is not None
+            and current.identity.process == peering.identity.process
+            and current.name != info.lost
+        ):
+            peering.connection.close()
+        else:
+            self._use(peering)
+            peering.protocol.on_opened()
+
+    def _on_first_frame(self, peering: Peering, frame: bytes) -> None:
+        """The peer has chosen this connection. Or it says that a newer incarnation of us runs."""
+        if frame[:1] == _SUPERSEDED:
+            if isinstance(superseded := decode(frame), Superseded):
+                self._fence.on_frame(peering.protocol, superseded)
+            return
+        self._use(peering)
+        peering.protocol.receive(frame)
+
+    def _use(self, peering: Peering) -> None:
+        current = self.current.get(peering.peer)
+        if current is not None:
+            self.drop(current, LossReason.RESTARTED, "the peer has connected again")
+        self.current[peering.peer] = peering
+        peering.receive = (
+            peering.protocol.receive
+        )  # without a call in between: this is the hot path
+        peering.connection.on_drained = peering.protocol.on_drained
+
+    # --------------------------------------------------------------------------------- what happens
+
+    def tick(self, now: float) -> None:
+        """Run the periodic checks of all connections."""
+        for peering in list(self.current.values()):
+            if self._wants(peering):
+                peering.protocol.tick(now)
+            else:
+                self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
+
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
+        for peering in self.current.values():
+            if peering.connection is connection:
+                peering.protocol.end(LossReason.CLOSED, detail)
+                return
+
+    def _on_connected(self, protocol: PeerProtocol) -> None:
+        self.current[protocol.peer].connection.settle()
+        super()._on_connected(protocol)
+
+    def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
+        self._lost[peering.peer] = peering.name
+        super()._remove(peering, reason, detail)

@@ -1,0 +1,237 @@
+"""The WebRTC connections to all peers, including attempts in progress.
+
+An attempt can run while a connection to the peer is open, either because the peer has restarted or
+because a clone of it is running. Signals cannot tell which, but the new connection's hello names
+its incarnation. If that is older, the new connection ends; otherwise it replaces the existing one.
+The older incarnation is told why.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import Protocol
+
+from wraft.transport.common import (
+    ConnectionFailed,
+    ConnectionSettings,
+    LossReason,
+    PeerState,
+    PeerStats,
+)
+from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable.fencing import Comparison, Fence
+from wraft.transport.common.unstable.peer_protocol import LEAVING, Channel, PeerProtocol
+from wraft.transport.common.unstable.peer_table import PeerTable
+from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.webrtc._events import TransportEvent
+from wraft.transport.webrtc._mesh.negotiation import Negotiator
+from wraft.transport.webrtc._signalling.signals import Candidate
+
+_NETWORK_FAILURES = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
+"""Failures that a missing TURN server can explain."""
+
+_NO_TURN_SERVER = (
+    "No TURN server is configured to relay between members that cannot reach each other directly."
+    " The introducer can advertise one."
+)
+
+
+class WebRTCConnection(Channel, Protocol):
+    """A WebRTC connection with one data channel.
+
+    It executes requests in order, after the call has returned. It reports failures to
+    `Peering.on_ended` and never raises.
+    """
+
+    def make_offer(self) -> None:
+        """Make an offer and report it to `Peering.on_local_description`."""
+
+    def make_answer(self, sdp: str) -> None:
+        """Take the peer's offer, make an answer and report it to `Peering.on_local_description`."""
+
+    def take_answer(self, sdp: str) -> None:
+        """Take the peer's answer."""
+
+    def take_candidate(self, candidate: Candidate) -> None:
+        """Take an ICE candidate of the peer. An unusable one is ignored."""
+
+    def close(self) -> None:
+        """Close the connection and stop reporting events. Idempotent."""
+
+
+class Peering:
+    """A connection to a peer, and the protocol that runs over it. The connection reports here."""
+
+    __slots__ = (
+        "_send_candidate",
+        "_send_description",
+        "connection",
+        "hint",
+        "offer",
+        "peer",
+        "protocol",
+        "receive",
+    )
+
+    receive: Callable[[bytes], None]
+    """Takes each frame of the channel."""
+
+    def __init__(
+        self,
+        peer: str,
+        offer: str,
+        *,
+        send_description: Callable[[str], None],
+        send_candidate: Callable[[Candidate], None],
+    ) -> None:
+        self._send_description = send_description
+        self._send_candidate = send_candidate
+        self.peer = peer
+        self.offer = offer
+        """The id of the offer that began the connection."""
+        self.hint: str | None = None
+        """A likely cause to show the user if the attempt fails. The connection may set it."""
+
+    def attach(self, connection: WebRTCConnection, protocol: PeerProtocol) -> None:
+        """Set the connection and its protocol."""
+        self.connection = connection
+        self.protocol = protocol
+        self.receive = protocol.receive  # without a call in between: this is the hot path
+
+    def on_local_description(self, sdp: str) -> None:
+        self._send_description(sdp)
+
+    def on_local_candidate(self, candidate: str, mid: str | None, index: int | None) -> None:
+        self._send_candidate(Candidate(self.offer, candidate, mid, index))
+
+    def on_opened(self) -> None:
+        self.protocol.on_opened()
+
+    def on_drained(self) -> None:
+        """At most `LOW_THRESHOLD` bytes are left in the channel."""
+        self.protocol.on_drained()
+
+    def on_ended(self, detail: str) -> None:
+        """The channel or the connection ended, or could not be made."""
+        self.protocol.end(LossReason.CLOSED, detail)
+
+
+Connect = Callable[[Peering, Sequence[IceServer]], WebRTCConnection]
+"""Makes a connection, which reports to the peering only after this has returned. Raises `OSError`
+with the reason if none can be made."""
+
+
+class WebRTCPeers(PeerTable[Peering]):
+    """Opens the WebRTC connections, and keeps the negotiator informed about them.
+
+    :param on_ended: called when a connection ends unexpectedly, which may change a deadline
+    """
+
+    def __init__(
+        self,
+        member: str,
+        *,
+        connect: Connect,
+        negotiator: Negotiator,
+        fence: Fence,
+        callbacks: Callbacks[TransportEvent],
+        clock: Callable[[], float],
+        settings: ConnectionSettings,
+        on_ended: Callable[[], None],
+    ) -> None:
+        super().__init__(
+            member,
+            fence=fence,
+            callbacks=callbacks,
+            clock=clock,
+            settings=settings,
+        )
+        self.deadline: float | None = None
+        self._connect = connect
+        self._negotiator = negotiator
+        self._ended = on_ended
+        self._attempts: dict[str, Peering] = {}
+        """Connections that are not established yet. Once they are, they move to `current`."""
+
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> bool:
+        """Open a connection. If the platform cannot, report the failure and return False."""
+        peer = peering.peer
+        if not any(server.is_relay() for server in ice_servers):
+            peering.hint = _NO_TURN_SERVER
+        try:
+            connection = self._connect(peering, ice_servers)
+        except OSError as error:
+            self._negotiator.on_lost(self._clock(), peer, peering.offer)
+            self._callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
+            return False
+        peering.attach(connection, self._make_protocol(peer, connection))
+        self._attempts[peer] = peering
+        if self.deadline is None:
+            self.deadline = self._clock() + self._settings.ping_interval
+        return True
+
+    def find(self, peer: str, offer: str) -> Peering | None:
+        """Return the connection of this offer, unless it has ended."""
+        return next((one for one in self._peerings_of(peer) if one.offer == offer), None)
+
+    def connections(self) -> dict[str, WebRTCConnection]:
+        return {peer: self.current[peer].connection for peer in self.connected}
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about everyone in the room and everyone connected."""
+        waiting = dict.fromkeys(self._negotiator.present, PeerStats(PeerState.WAITING))
+        connecting = dict.fromkeys(self._attempts, PeerStats(PeerState.CONNECTING))
+        return dict(sorted((waiting | connecting | super().stats()).items()))
+
+    def tick(self, now: float) -> None:
+        """Run the periodic checks of all connections, if they are due."""
+        if self.deadline is None or now < self.deadline:
+            return
+        self.deadline = now + self._settings.ping_interval
+        for peering in [*self.current.values(), *self._attempts.values()]:
+            peering.protocol.tick(now)
+        if not self.current and not self._attempts:
+            self.deadline = None
+
+    def close(self) -> None:
+        for peering in self._attempts.values():
+            peering.protocol.close(LEAVING)
+            peering.connection.close()
+        self._attempts.clear()
+        super().close()
+
+    def _peerings_of(self, peer: str) -> list[Peering]:
+        return [table[peer] for table in (self._attempts, self.current) if peer in table]
+
+    def _on_connected(self, protocol: PeerProtocol) -> None:
+        peer = protocol.peer
+        new, former = self._attempts[peer], self.current.get(peer)
+        comparison = self._fence.seen.add(peer, protocol.peer_incarnation)
+        if comparison is Comparison.OLDER:
+            self._negotiator.on_lost(self._clock(), peer, new.offer)
+            self.drop_older(new)
+            self._ended()
+            return
+        self._negotiator.on_connected(self._clock(), peer, new.offer)
+        if former is not None and comparison is Comparison.NEWER:
+            self.drop_older(former)
+            self._ended()
+        elif former is not None:
+            self.drop(former, LossReason.RESTARTED, "the peer has connected again")
+        if protocol.connected:  # a callback about the loss may have closed this connection too
+            self.current[peer] = self._attempts.pop(peer)
+            super()._on_connected(protocol)
+
+    def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
+        peering = next(one for one in self._peerings_of(protocol.peer) if one.protocol is protocol)
+        self._negotiator.on_lost(self._clock(), protocol.peer, peering.offer)
+        self.drop(peering, reason, detail)
+        self._ended()
+
+    def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
+        if self._attempts.get(peering.peer) is not peering:
+            super()._remove(peering, reason, detail)
+            return
+        del self._attempts[peering.peer]
+        if (standing := self.current.get(peering.peer)) is not None:
+            self._negotiator.go_back(self._clock(), peering.peer, standing.offer)
+        hint = peering.hint if reason in _NETWORK_FAILURES else None
+        self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))

@@ -1,0 +1,128 @@
+"""MQTT in a process without a browser: aiomqtt, and AES-GCM of `cryptography`."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import ExitStack, asynccontextmanager
+from functools import partial
+from typing import Any
+
+import aiomqtt
+from aiomqtt.exceptions import MqttConnectError
+
+from wraft.transport.common.unstable.dialing import loopback_address
+from wraft.transport.common.unstable.native import NativeCipher
+from wraft.transport.webrtc._mqtt.broker_socket import BrokerRejected, Received
+from wraft.transport.webrtc._mqtt.room import Publish
+from wraft.transport.webrtc._signalling.addresses import BrokerAddress
+
+_KEEP_ALIVE = 20
+"""Seconds between two pings. After one and a half of them the broker publishes the last will."""
+_TIMEOUT = 5.0
+"""Seconds for each answer of the broker."""
+_MAX_WAITING = 1000
+"""Messages of the broker that are not read yet. The library drops others."""
+_FAILED = 128
+"""From this code on, a subscription was refused."""
+
+# The library warns of each message that it drops, and a hostile broker can send any number.
+_logger = logging.getLogger("wraft.transport.webrtc.aiomqtt")
+_logger.setLevel(logging.ERROR)
+
+
+class _BrokerConnection:
+    def __init__(self, client: aiomqtt.Client) -> None:
+        self._client = client
+
+    async def subscribe(self, topics: Sequence[str]) -> None:
+        codes = await self._client.subscribe([(topic, 0) for topic in topics])
+        if any(getattr(code, "value", code) >= _FAILED for code in codes):
+            raise BrokerRejected("The MQTT broker does not allow this user to subscribe to topics.")
+
+    async def publish(self, message: Publish) -> None:
+        await self._client.publish(message.topic, message.payload, retain=message.retain)
+
+
+class NativePlatform:
+    """The MQTT `Platform` for this environment."""
+
+    def make_cipher(self, key: bytes) -> NativeCipher:
+        return NativeCipher(key)
+
+    @asynccontextmanager
+    async def connect(
+        self,
+        address: BrokerAddress,
+        last_will: Publish,
+        receive: Callable[[Received | None], None],
+    ) -> AsyncIterator[_BrokerConnection]:
+        # A certificate is for a name.
+        loopback = None if address.uses_tls else loopback_address(address.url)
+        client = aiomqtt.Client(
+            loopback or address.host,
+            address.port,
+            username=address.user,
+            password=address.password,
+            will=aiomqtt.Will(last_will.topic, last_will.payload, retain=last_will.retain),
+            keepalive=_KEEP_ALIVE,
+            max_queued_incoming_messages=_MAX_WAITING,
+            logger=_logger,
+            timeout=_TIMEOUT,
+            transport="websockets",
+            websocket_path=address.path,
+            tls_params=aiomqtt.TLSParameters() if address.uses_tls else None,
+        )
+        _close_if_handshake_fails(client._client)
+        opening = asyncio.create_task(client.__aenter__())
+        try:
+            # A thread opens the connection, and cannot be cancelled.
+            await asyncio.shield(opening)
+            reader = asyncio.create_task(_read(client, receive))
+            try:
+                yield _BrokerConnection(client)
+                await client.__aexit__(None, None, None)
+            finally:
+                reader.cancel()
+                await asyncio.wait({reader})
+        except MqttConnectError as error:
+            raise BrokerRejected(
+                f"The MQTT broker does not admit this member. Connection refused: {error.rc}"
+            ) from error
+        except aiomqtt.MqttError as error:
+            raise ConnectionError(str(error)) from error
+        finally:
+            opening.add_done_callback(lambda _: _close(client))
+
+
+def _close_if_handshake_fails(paho: Any) -> None:
+    """paho-mqtt leaves a socket on which TLS or the WebSocket fails to the garbage collector."""
+    sockets, create_socket = ExitStack(), paho._create_socket
+
+    def note(make: Callable[..., Any], *arguments: object, **options: object) -> object:
+        return sockets.enter_context(make(*arguments, **options))
+
+    def create_or_close() -> object:
+        if (context := paho._ssl_context) is not None:  # aiomqtt makes it only now.
+            context.wrap_socket = partial(note, context.wrap_socket)
+        with sockets:
+            made = create_socket()
+            sockets.pop_all()
+        return made
+
+    paho._create_socket = create_or_close
+    paho._create_socket_connection = partial(note, paho._create_socket_connection)
+
+
+def _close(client: aiomqtt.Client) -> None:
+    """Close the socket. aiomqtt leaves it open if it was cancelled, or the broker is silent."""
+    client._client._sock_close()
+
+
+async def _read(client: aiomqtt.Client, receive: Callable[[Received | None], None]) -> None:
+    try:
+        async for message in client.messages:
+            receive(Received(str(message.topic), bytes(message.payload), message.retain))
+    except aiomqtt.MqttError:
+        receive(None)

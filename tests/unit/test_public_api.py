@@ -1,0 +1,100 @@
+"""The boundary between public and private modules holds, and all names of modules resolve."""
+
+import re
+import subprocess
+from collections.abc import Iterator
+from functools import cache
+from itertools import filterfalse
+from symtable import symtable
+
+from tools.harness.repository import ROOT
+
+MODULES = {
+    ".".join(path.relative_to(source).with_suffix("").parts).removesuffix(".__init__"): path
+    for source in ROOT.glob("packages/*/src")
+    for path in source.rglob("*.py")
+}
+PRIVATE = r"wraft[\w.]*\.(?:_[a-z]|unstable)[\w.]*"
+# They check, show and preload what is inside.
+INSIDERS = r"packages/raft-testing/src|apps/visualization/src|.*/preloaded\.py"
+NOT_MODULES = r"wraft\.(bin|commands|conf|lock|md|states|test|used|zip|core\.missing)\b"
+INVENTS_PATHS = ("tests/unit/tools/", "tests/unit/test_decoder_rule.py")
+
+
+def files(*patterns: str) -> Iterator[tuple[str, str]]:
+    """Yield the name and the content of each matching text file in the repository."""
+    command = ["git", "-c", "safe.directory=*", "grep", "-Il", "", "--", *patterns]
+    for name in subprocess.check_output(command, cwd=ROOT, text=True).splitlines():
+        yield name, (ROOT / name).read_text(encoding="utf-8")
+
+
+def imports(text: str) -> Iterator[str]:
+    """Yield the full name of everything that a program or a document imports from us."""
+    yield from re.findall(r"\bimport (wraft\.[\w.]+)", text)
+    for module, items in re.findall(r"from (wraft\S*) import (\([^)]*|[\w, ]+)", text):
+        for name in re.findall(r"\w+", re.sub(r"#.*| as \w+", "", items)):
+            yield f"{module}.{name}"
+
+
+@cache
+def resolves(name: str) -> bool:
+    """Read sources instead of importing them, because some modules need a browser."""
+    parent, _, last = name.rpartition(".")
+    if name in MODULES or not parent:
+        return name in MODULES
+    if parent in MODULES:
+        return last.startswith("__") or last in names_in(parent)
+    return resolves(parent)
+
+
+@cache
+def names_in(module: str) -> set[str]:
+    source = MODULES[module].read_text(encoding="utf-8")
+    return set(symtable(source, module, "exec").get_identifiers())
+
+
+def test_the_reference_lists_exactly_the_modules_that_look_public() -> None:
+    table = (ROOT / "docs/reference/api/index.md").read_text().partition("## Public modules")[2]
+    listed = {"wraft.__main__", "wraft.testing.__main__", "wraft.cli", "wraft.keeper"}  # programs
+    for package, others in re.findall(r"\| `(wraft\S+)` (.*)", table):
+        listed |= {package, *(f"{package}.{name}" for name in re.findall(r"\w+", others))}
+    assert {name for name in MODULES if not re.match(PRIVATE, name)} == listed
+
+
+def test_guides_examples_and_apps_use_only_public_modules() -> None:
+    used = [
+        (file, name) for file, text in files("*.md", "apps", "examples") for name in imports(text)
+    ]
+    for file, text in files("*README.md", "docs/how_to", "docs/tutorials", "docs/reference/api"):
+        used += [(file, name) for name in re.findall(PRIVATE, text)]
+    private = [(file, name) for file, name in used if re.match(PRIVATE, name)]
+    assert [(file, name) for file, name in private if not re.match(INSIDERS, file)] == []
+
+
+def test_no_package_imports_the_private_modules_of_another() -> None:
+    for file, text in files("packages/*.py"):
+        for name in imports(text):
+            package = re.match(r"wraft(\.storage|\.transport)?\.\w+", name)
+            if package and re.search(r"\._[a-z]", name) and not re.match(INSIDERS, file):
+                assert f"/{package[0].replace('.', '/')}/" in file, f"{file} imports {name}"
+
+
+def test_every_dotted_name_and_path_of_ours_resolves() -> None:
+    """Strings, scripts and tests that rarely run also name modules."""
+    texts = dict(files())
+    loggers = re.findall(r'getLogger\("(.*?)"', "".join(texts.values()))
+    others = {*loggers, "wraft.storage", "wraft.transport"}
+    missing: list[tuple[str, str]] = []
+    for file, text in texts.items():
+        dotted = re.findall(r"(?<![\w./-])wraft(?:\.\w+)++(?!\{)", text)
+        unknown = filterfalse(resolves, {*dotted, *imports(text)} - others)
+        missing += [(file, name) for name in unknown if not re.match(NOT_MODULES, name)]
+        if file.startswith(INVENTS_PATHS):
+            continue
+        paths = re.findall(
+            r"\bpackages/[\w-]+/(?:src|README|pyproject)(?:[/.][\w-]+)*+(?![*{])", text
+        )
+        inner = re.findall(r"(?<![\w/-])wraft/\w+/[\w/]+\.(?:py|m?js|css)\b", text)
+        paths += [f"packages/*/src/{path}" for path in inner]
+        missing += [(file, path) for path in paths if not any(ROOT.glob(path))]
+    assert not missing, "\n".join(map(" names ".join, missing))
