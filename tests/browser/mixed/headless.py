@@ -109,8 +109,13 @@ class Headless:
         self.command("propose", json.dumps(todo))
 
     def wait_for(self, **facts: object) -> dict[str, Any]:
-        """Wait until its status has these values; return it."""
+        """Wait until its status, or a group of fields in it, has these values; return it."""
+
+        def matches(status: dict[str, Any]) -> bool:
+            fields: dict[str, Any] = status["configuration"] | status["state"] | status
+            return facts.items() <= fields.items()
+
         return wait_until(
-            lambda: status if facts.items() <= (status := self.status).items() else None,
+            lambda: status if matches(status := self.status) else None,
             lambda: f"{facts} in {self.status}\n{self._log.read_text()}",
         )

@@ -45,6 +45,10 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
 
 
 def test_escape_an_outside_tap_and_back_close_the_menu_and_dialogs(running: Page) -> None:
+    running.get_by_test_id("panel-toggle").click()
+    expect(running.get_by_test_id("save-file")).to_be_visible()
+    running.go_back()
+    expect(running.get_by_test_id("save-file")).to_be_hidden()
     running.get_by_test_id("keyed").click()
     escape, tap = partial(running.keyboard.press, "Escape"), partial(running.mouse.click, 2, 2)
     for opener, content in ("panel-toggle", "save-file"), ("invite", "copy-link"):

@@ -146,7 +146,9 @@ class _Page(AppProcess):
         self.name: str = before.name if before else ""
         self.sessionStorage: FakeArea = before.sessionStorage if before else FakeArea()
         self.location = _Location(self, address)
-        self.history = Js(replaceState=self.location.replace, pushState=self.location.replace)
+        self.history = Js(
+            state=None, replaceState=self.location.replace, pushState=self.location.replace
+        )
         self.BroadcastChannel = Js(new=self._channel)
         self.screen = "loading"
         self.saved = Js(href=None, click=_ignore)

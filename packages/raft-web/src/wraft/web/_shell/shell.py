@@ -84,12 +84,12 @@ class Shell:
                 ClusterStore(local_area(), this_browser(), self._settings.name, fragment.key)
             )
         if for_owner or text != location.hash:  # People copy the address to invite others.
-            history.replaceState(None, "", LINK_QUERY + text)
+            _set_address(LINK_QUERY + text)
         if fragment.key is not None:
-            history.replaceState(None, "", _with_query(text))
+            _set_address(_with_query(text))
             await self._run(fragment.key, fragment.route, bootstrap=False)
         elif fragment.view_key is not None:
-            history.replaceState(None, "", _with_query(text))
+            _set_address(_with_query(text))
             await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
         elif fragment.overview:
             await self._show_overview()
@@ -130,10 +130,10 @@ class Shell:
             fragment = _with_query(format_fragment(key, route))
             if self._document.screen == "overview":
                 # With another query, "back" would cause no `hashchange`.
-                history.replaceState(None, "", _with_query(f"#{OVERVIEW}"))
+                _set_address(_with_query(f"#{OVERVIEW}"))
                 history.pushState(None, "", fragment)
             else:
-                history.replaceState(None, "", fragment)
+                _set_address(fragment)
             done()
 
         await self._run(key, route, bootstrap=bootstrap, entered=entered)
@@ -151,7 +151,7 @@ class Shell:
         if ending is Ending.RESTART:
             if (newest := self._tab.newest_key(key)) != key:
                 route = parse_fragment(str(location.hash)).route
-                history.replaceState(None, "", _with_query(format_fragment(newest, route)))
+                _set_address(_with_query(format_fragment(newest, route)))
             location.reload()
         elif parse_fragment(str(location.hash)).overview:
             self._tab.other_tabs.close()
@@ -170,7 +170,7 @@ class Shell:
         fragment = parse_fragment(text)
         runner, viewing = self._tab.runner, self._tab.viewing
         if viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
-            history.replaceState(None, "", format_fragment(str(viewing.key), fragment.route))
+            _set_address(format_fragment(str(viewing.key), fragment.route))
             viewing.set_route(fragment.route)
         elif runner is None or fragment.view_key or fragment.key not in {None, runner.store.key}:
             location.reload()
@@ -179,12 +179,12 @@ class Shell:
         elif fragment.overview:
             runner.stop()  # then `_run` shows the overview, without another start of Python
         elif fragment.invalid:
-            history.replaceState(None, "", format_fragment(runner.store.key, runner.route))
+            _set_address(format_fragment(runner.store.key, runner.route))
             self._messages.show("This app has no page with the address that you typed.", "note")
         elif text.startswith("#/") or str(location.href).endswith("#"):
             # The user or an app's link gave a route without the key. Replace this entry of the
             # history, so that neither "back" nor a reload leaves the cluster.
-            history.replaceState(None, "", format_fragment(runner.store.key, fragment.route))
+            _set_address(format_fragment(runner.store.key, fragment.route))
             runner.set_route(fragment.route)
         else:
             location.reload()
@@ -192,6 +192,11 @@ class Shell:
     def _on_page_show(self, event: Any) -> None:
         if event.persisted:  # restored from the back/forward cache, after its member had left
             location.reload()
+
+
+def _set_address(address: str) -> None:
+    """Change the current history entry, whose state belongs to `dismiss.mjs`."""
+    history.replaceState(history.state, "", address)
 
 
 def _with_query(fragment: str) -> str:

@@ -26,19 +26,23 @@ export function closeOnEscapeOrTap(foot) {
     document.addEventListener(kind, listener, { capture: true, signal: controller.signal });
   let beganOnBackdrop = false; // Selecting text can also end there.
   let isTouch = false;
+  let hasClosed = false; // The latest click was beside something, and closed it.
   listen("pointerdown", (event) => {
     beganOnBackdrop = isOnBackdrop(event, frontDialog(foot));
     isTouch = event.pointerType === "touch";
   });
   listen("click", (event) => {
     const [target] = event.composedPath();
+    hasClosed &&= event.detail > 1;
     if (frontDialog(foot)) {
       // The second half of a double tap must not close the dialog that the first has opened.
-      if (beganOnBackdrop && event.detail === 1) closeFront(foot);
+      hasClosed = beganOnBackdrop && event.detail === 1;
+      if (hasClosed) closeFront(foot);
     } else if (foot.contains(target)) {
       if (target.closest(".entries") || !target.closest(".menu, .panel")) closeFront(foot);
-    } else if (toggleOfOpenMenu(foot)) {
+    } else if (hasClosed || toggleOfOpenMenu(foot)) {
       closeFront(foot);
+      hasClosed = true;
       if (!isTouch) return;
       // On a phone, nearly every spot beside the menu would tick or delete something.
       event.preventDefault();
@@ -55,16 +59,22 @@ export function closeOnEscapeOrTap(foot) {
 // that entry, because removing it would race with the page's own navigation. Back then skips it.
 export function closeOnBack(foot) {
   const [BELOW, EXTRA] = ["raft-below", "raft-extra"];
-  let comesFromExtra = history.state === EXTRA;
+  const extraAddress = () => history.state === EXTRA && location.href;
+  let extra = extraAddress();
   new MutationObserver(() => {
     if (!isAnyOpen(foot) || history.state === EXTRA) return;
+    history.scrollRestoration = "manual"; // Returning to this entry must not move the page.
     history.replaceState(BELOW, "");
     history.pushState(EXTRA, "");
-    comesFromExtra = true;
+    history.scrollRestoration = "auto";
+    extra = extraAddress();
   }).observe(foot, { subtree: true, attributeFilter: ["open", "aria-expanded"] });
   addEventListener("popstate", ({ state }) => {
-    if (state !== BELOW || !comesFromExtra) comesFromExtra = state === EXTRA;
-    else if (isAnyOpen(foot)) closeFront(foot);
+    const left = extra;
+    extra = extraAddress();
+    if (state !== BELOW || !left) return;
+    history.replaceState(BELOW, "", left); // The data may have moved to a new link meanwhile.
+    if (isAnyOpen(foot)) closeFront(foot);
     else history.back();
   });
 }
