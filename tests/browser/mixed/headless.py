@@ -116,6 +116,6 @@ class Headless:
             return facts.items() <= fields.items()
 
         return wait_until(
-            lambda: status if matches(status := self.status) else None,
+            lambda: status if (status := self.status) and matches(status) else None,
             lambda: f"{facts} in {self.status}\n{self._log.read_text()}",
         )
