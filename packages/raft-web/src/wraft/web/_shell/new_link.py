@@ -424,6 +424,7 @@ class NewLink:
         with suppress(StorageInUse):
             lock = await lock_member(locked.app, locked.name, locked.name)
             try:
+                await locked.recover()  # Doing that later would undo the move.
                 self._queue_of(old).move_to(self._queue_of(new))
             finally:
                 lock.release()
