@@ -1,5 +1,6 @@
 """Whatever people, devices and operators do, nothing saved is lost and no list gets stuck."""
 
+import os
 import re
 import subprocess
 import sys
@@ -65,7 +66,7 @@ def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
 
 @pytest.mark.slow
 def test_random_plans_break_no_promise() -> None:
-    simulate("--seeds", "150")
+    simulate("--seeds", os.environ.get("PRODUCT_SEEDS", "150"))
 
 
 @pytest.mark.parametrize("promise", BUGS)
@@ -75,7 +76,10 @@ def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("promise", BUGS)
-def test_a_random_plan_finds_a_planted_bug(promise: str, tmp_path: Path) -> None:
+def test_a_random_plan_finds_a_planted_bug(
+    promise: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PRODUCT_SEEDS", "600")  # Forks are rare. The first failure ends the run.
     checkout, bug = Checkout(tmp_path), planted_bug(promise)
     with checkout.planted(bug):
         _, output = checkout.pytest(f"tests/product/test_promises.py::{bug.test}")
