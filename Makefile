@@ -55,7 +55,7 @@ build_site = rm -f $(2)/*/releases.json && $(BIN)/wraft web build $(1) --out $(2
 .PHONY: demo
 demo: python npm ## build and serve the demo, a todo list shared by three browser windows (PORT=8000)
 	@echo "== Building the site into build/site"
-	@$(call build_site,$(APPS),build/site)
+	@$(call build_site,$(APPS),build/site) --no-brotli
 	@exec $(BIN)/wraft web serve build/site --keep build/kept $(if $(PORT),--port $(PORT))
 
 .PHONY: lan

@@ -125,6 +125,7 @@ def release(
     "but the download is twice as large",
     "is_local",
 )
+@option("--no-brotli", "use only gzip: the first build is faster, but the download is larger")
 @option(
     "--hosts HOST ...",
     "the hosts that serve the site, each with an optional port. A browser can run one "

@@ -85,6 +85,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     """Whether people may store data with this build, so that a changed State needs a release."""
     is_local: bool = False
     """Optimize for a fast network: include the memory snapshot, and skip brotli and empty views."""
+    no_brotli: bool = False
 
 
 class PythonFiles(NamedTuple):
@@ -126,7 +127,15 @@ def build(options: Options, say: Say) -> list[str]:
             out.write(f"{app.name}/{RECORD}", record_of(app))
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
         programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
-        python = write_python(out, pyodide, shell, programs, _PRELOADED, is_local=options.is_local)
+        python = write_python(
+            out,
+            pyodide,
+            shell,
+            programs,
+            _PRELOADED,
+            has_snapshot=options.is_local,
+            has_brotli=not (options.is_local or options.no_brotli),
+        )
         client = npm_package("mqtt", root, cache, say) / "dist/mqtt.esm.js"
         script = client.read_bytes()
         mqtt = f"packages/{digest(script)}/mqtt.mjs"
@@ -189,12 +198,14 @@ def write_python(
     apps: Sequence[Program],
     preloaded: str = "",
     *,
-    is_local: bool = False,
+    has_snapshot: bool = False,
+    has_brotli: bool = False,
 ) -> PythonFiles:
     """Write Pyodide and the archives. Each path in the result is relative to the site.
 
     :param preloaded: the module that the snapshot has imported; without one there is no snapshot
-    :param is_local: see `Options`
+    :param has_snapshot: include the snapshot, which a page otherwise makes on its first visit
+    :param has_brotli: also compress with brotli, which takes half a minute the first time
     """
     sizes: dict[str, tuple[int, int]] = {}
 
@@ -203,7 +214,7 @@ def write_python(
         compressed = gzipped(pyodide, content)
         out.write(name, compressed, compressed=False)
         out.write(f"{name}.gz", compressed)
-        if not is_local:
+        if has_brotli:
             out.write(f"{name}.br", brotli(pyodide, name.rpartition("/")[2], compressed))
         sizes[name] = (len(compressed), len(content))
         return name
@@ -225,8 +236,8 @@ def write_python(
     if preloaded:
         name = snapshot_name(pyodide, packed.shared.values(), preloaded)
         snapshot = f"packages/{name}/python.snapshot"
-        config |= {"snapshot": snapshot, "preloaded": preloaded, "has_snapshot": is_local}
-        if is_local:
+        config |= {"snapshot": snapshot, "preloaded": preloaded, "has_snapshot": has_snapshot}
+        if has_snapshot:
             made = make_snapshot(pyodide, name, [out.folder / one for one in shared], preloaded)
             out.write(snapshot, made)
             sizes[snapshot] = (len(made), len(made))
