@@ -66,6 +66,8 @@ class _Fact:
     was_saved: bool = False
     is_at_risk: bool = False
     """Only the holders may have it: after a disaster, or while it is "Saved on this device"."""
+    is_described: bool = False
+    """A status bar has said more than "Connecting…", which it draws later than the list."""
     is_withdrawn: bool = False
     """Somebody who saw it removed it, or its author was shown a refusal."""
 
@@ -93,7 +95,7 @@ class Oracle:
         self._facts[fact] = _Fact(_BOT, link)
 
     def on_acknowledged(self, fact: str) -> None:
-        self._facts[fact].was_saved = True
+        self._facts[fact].was_saved = self._facts[fact].is_described = True
 
     def on_removed(self, fact: str) -> None:
         if fact in self._facts:
@@ -147,8 +149,9 @@ class Oracle:
                 continue
             if link in self._older_links[fact.link] and ":" not in text:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
-            if not fact.was_saved or fact.is_at_risk:
+            if not fact.is_described or fact.is_at_risk:
                 fact.is_at_risk = "Saved on this device" in page.text_of("saving")
+                fact.is_described |= page.text_of("saving") != "Connecting…"
             fact.was_saved = True
             if not is_borrowed:
                 fact.holders.setdefault(person, time.monotonic())
