@@ -17,6 +17,13 @@ __all__ = ["make_world"]
 pytestmark = pytest.mark.nightly
 
 NO_WEBRTC = "delete window.RTCPeerConnection"
+# A tab that thaws may hear from its peers before it hears from the tab that has taken over.
+PEERS_FIRST = """
+const request = navigator.locks.request.bind(navigator.locks);
+const later = error => new Promise((_, reject) => setTimeout(reject, 200, error));
+navigator.locks.request = (...all) => request(...all).catch(later);
+BroadcastChannel.prototype.addEventListener = () => {};
+"""
 
 
 def open_phone(phone: Window, fragment: str = "", script: str = "") -> Window:
@@ -90,7 +97,7 @@ def test_a_tab_that_thaws_is_not_taken_for_a_clone(
     windows: list[Window], context: BrowserContext
 ) -> None:
     old, partner, _ = windows
-    open_phone(old).wait_for("running")
+    open_phone(old, script=PEERS_FIRST).wait_for("running")
     link = old.fragment
     open_phone(partner, link).wait_for("running")
     partner.add("Milk")
@@ -100,7 +107,7 @@ def test_a_tab_that_thaws_is_not_taken_for_a_clone(
     with frozen(old.page):
         open_phone(new, link).wait_for("running")
         new.add("Bread")
-        partner.expect_titles("Milk", "Bread")
+    partner.expect_titles("Milk", "Bread")
     expect(old.by_id("error-text")).to_contain_text("open in another tab now")
     partner.add("Tea")
     new.expect_titles("Milk", "Bread", "Tea")

@@ -30,6 +30,9 @@ if TYPE_CHECKING:
     from wraft.web.app import Page
 
 _WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
+_YIELD_DELAY: Final = 1.0
+"""Seconds before stopping for a newer incarnation. A tab that thaws may hear of one from a peer
+before it learns that another tab has taken over, and must not mistake that tab for a clone."""
 _NO_SPACE: Final = (
     "This browser has no space for your latest changes. Only this tab has them: do not close it "
     "until they are saved."
@@ -110,6 +113,8 @@ class MemberRunner:
         transport, keepers = network.direct, network.keepers
         storage = store.open(member, on_lost=self._on_storage_lost)
         parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
+        for part in parts:
+            part.schedule_yield = partial(asyncio.get_running_loop().call_later, _YIELD_DELAY)
         self._on_close = [one.leave for one in parts]
         if isinstance(storage, LocalStorage):
             self._on_close.append(storage.stop)  # last, so that its mark is behind all records

@@ -4,6 +4,7 @@ Handling events is optional. Pages display them, servers log them, and tests wai
 """
 
 import enum
+import operator
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
@@ -135,6 +136,7 @@ class Callbacks(Generic[EventT_contra]):
     :param on_event: called with each event
     :param superseded: stops the member. Called by `cloned`, and after the transport has stopped for
         a newer incarnation
+    :param schedule_yield: calls, now or soon, the function that stops for a newer incarnation
     """
 
     def __init__(
@@ -144,10 +146,12 @@ class Callbacks(Generic[EventT_contra]):
         peers_changed: Callable[[frozenset[str]], None],
         on_event: Callable[[EventT_contra], None],
         superseded: Callable[[], None],
+        schedule_yield: Callable[[Callable[[], None]], object] = operator.call,
     ) -> None:
         self.stopped = False
         self.deliver = deliver
         self.superseded = superseded
+        self.schedule_yield = schedule_yield
         self._peers_changed = peers_changed
         self._on_event = on_event
 

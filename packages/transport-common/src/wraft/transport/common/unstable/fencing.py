@@ -182,7 +182,7 @@ class Fence:
         """Stop if this incarnation of this member is newer than the running one."""
         if not self._is_superseded and self.own is not None and incarnation.is_newer_than(self.own):
             self._is_superseded = True
-            self._on_superseded(self.own, incarnation)
+            self._callbacks.schedule_yield(partial(self._on_superseded, self.own, incarnation))
 
     def _on_earlier(self, older: Incarnation) -> None:
         """Report a clone if the storage lacks an older incarnation of this member."""

@@ -1,5 +1,6 @@
 """The base class of all transports: common arguments, the incarnation, and `send`."""
 
+import operator
 import re
 from collections.abc import Callable, Mapping
 from typing import Final, Generic, TypeVar
@@ -40,6 +41,7 @@ class MemberTransport(Generic[MeshT, EventT]):
         """The mesh's table of connected peers."""
         self._history: IncarnationHistory | None = None
         self._superseded = _do_nothing
+        self.schedule_yield: Callable[[Callable[[], None]], object] = operator.call
         self.max_payload = max_payload
         """The size in bytes of the largest message that `send` accepts."""
 
@@ -85,6 +87,7 @@ class MemberTransport(Generic[MeshT, EventT]):
             peers_changed=peers_changed,
             on_event=self._on_event,
             superseded=self._superseded,
+            schedule_yield=self.schedule_yield,
         )
 
     def send(self, peer: str, payload: bytes) -> bool:
