@@ -212,6 +212,16 @@ def test_the_oldest_results_are_dropped_but_their_commands_stay_known() -> None:
 
 
 @pytest.mark.usefixtures("ten_bytes")
+def test_a_refusal_whose_message_is_dropped_stays_a_refusal() -> None:
+    sessions = Sessions()
+    sessions.record(batch(1), [(1, Outcome(FAILED, b"Refused: sold out"))])
+    for client in "pq":
+        apply(sessions, batch(1, client=client), "a" * 50)
+    assert statuses(sessions, batch(1)) == [FAILED]
+    assert sessions.find_outcomes(batch(1))[1].data == b"Refused: This change could not be made."
+
+
+@pytest.mark.usefixtures("ten_bytes")
 def test_the_newest_result_is_stored_whatever_its_size() -> None:
     sessions = Sessions()
     apply(sessions, batch(1, client="p"), "1234")

@@ -154,6 +154,7 @@ class Context:
         For example, ``context.call_at(context.now + 30, Table.score)``. The timer is part of the
         replicated state, and fires before any command whose ``now`` is ``when`` or later. Its own
         ``now`` is never earlier than ``when``, but can be much later if no majority was available.
+        After 1,000 overdue timers that were set by other timers, a command may go first.
 
         Returns a non-zero timer id for ``cancel``.
 

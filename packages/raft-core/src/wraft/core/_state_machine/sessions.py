@@ -93,11 +93,15 @@ _ALREADY_ANSWERED: Final = Outcome(
     FAILED, b"a repeated command whose result its client had received already"
 )
 
-_DROPPED: Final = Outcome(FAILED, b"")
-"""Stored instead of an outcome whose result was dropped. A real failure has a message."""
-_RESULT_DROPPED: Final = Outcome(
-    FAILED, b"applied, but its result was too large to be stored for so long"
-)
+_DROPPED_RESULT: Final = Outcome(FAILED, b"")
+_DROPPED_FAILURE: Final = Outcome(EXPIRED, b"")
+_DROPPED: Final = {
+    _DROPPED_RESULT: Outcome(
+        FAILED, b"applied, but its result was too large to be stored for so long"
+    ),
+    _DROPPED_FAILURE: Outcome(FAILED, b"Refused: This change could not be made."),
+}
+"""The empty markers that are stored instead of dropped outcomes, and what a retry gets for each."""
 
 _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
@@ -158,7 +162,7 @@ class Sessions(Struct):
             if sequence < first_pending:
                 found[sequence] = _ALREADY_ANSWERED
             elif (outcome := outcomes.get(sequence)) is not None:
-                found[sequence] = _RESULT_DROPPED if outcome == _DROPPED else outcome
+                found[sequence] = _DROPPED.get(outcome, outcome)
             elif expired:
                 found[sequence] = _EXPIRED
         return found
@@ -190,7 +194,7 @@ class Sessions(Struct):
             self._drop_results(session)
 
     def _drop_results(self, newest: ClientSession) -> None:
-        """Drop the oldest results, but remember that their commands were applied.
+        """Drop the oldest results, but remember whether their commands succeeded.
 
         Otherwise the last result of a departed client would stay in every snapshot.
         """
@@ -201,8 +205,10 @@ class Sessions(Struct):
                     session is newest and sequence == next(reversed(session.outcomes))
                 ):
                     return
-                session.outcomes[sequence] = _DROPPED
-                self.result_bytes -= len(outcome.data)
+                if outcome.data:
+                    failed = outcome.status == FAILED and not outcome.data.startswith(b"applied")
+                    session.outcomes[sequence] = _DROPPED_FAILURE if failed else _DROPPED_RESULT
+                    self.result_bytes -= len(outcome.data)
 
     def _expire_oldest(self, newest: str) -> None:
         """Evict a session. A group that holds more than half of them loses one of its own."""
