@@ -92,18 +92,6 @@ def test_tokens(reader: Reader) -> None:
     assert reader.run("token list").count("revoked") == 2
 
 
-def test_own_certificates(reader: Reader) -> None:
-    reader.open("own_certificates", {"DIR": "."})
-    reader.run("-out ca.pem")
-    reader.run("-out cert.pem")
-    option = reader.find("--certificates")
-    reader.start_member(f"--listen localhost:{reader.port} {option}")
-    reader.shell("wraft token create --data db1 --write-all --out token")
-    put = f"wraft put a b --server localhost:{reader.port} --token-file token"
-    reader.shell(f"{put} {option}")
-    reader.shell(f"! {put} --timeout 3")
-
-
 def test_run_a_keeper(reader: Reader) -> None:
     host = f"localhost:{reader.port}"
     reader.open("run_a_keeper", {"/var/lib/wraft-keeper": "copies", "a.example.org": host})

@@ -1,7 +1,7 @@
 """Three servers, each started with one command, while programs write and something fails.
 
 No acknowledged write is lost, and the cluster recovers without a person. `test_updates.py` updates
-servers, `test_tcp.py` replaces certificates, and `hosts/test_servers.py` has a network that fails.
+servers, and `hosts/test_servers.py` has a network that fails.
 """
 
 from __future__ import annotations

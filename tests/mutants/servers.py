@@ -308,42 +308,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "metadata=old.metadata,",
         "metadata=(),",
     ),
-    # Own certificates, and the log of changes
-    Mutant(
-        "a keeper bypasses the certificates",
-        "test_no_other_way_in_passes_by_the_certificates",
-        "node/_member/network.py",
-        "and (self.introducers or self.keeper):",
-        "and self.introducers:",
-    ),
-    Mutant(
-        "only the accepting end checks the key usage",
-        "test_a_certificate_for_one_direction_makes_no_member",
-        "transport/tcp/_mesh.py",
-        "if identity.role != CLIENT and not",
-        "if connection.is_server and identity.role != CLIENT and not",
-    ),
-    Mutant(
-        "the key usage of an issuer is ignored",
-        "test_a_certificate_for_one_direction_makes_no_member",
-        "transport/tcp/_certificates.py",
-        "for each in certificates for extension",
-        "for each in certificates[:1] for extension",
-    ),
-    Mutant(
-        "a client outlasts its authority",
-        "test_only_the_connections_of_a_dropped_authority_end",
-        "transport/tcp/_mesh.py",
-        "connection.check_certificate(tls)",
-        "if connection in self._peerings: connection.check_certificate(tls)",
-    ),
-    Mutant(
-        "the expiry of an issuer is ignored",
-        "test_a_connection_ends_when_a_certificate_of_its_chain_expires",
-        "transport/tcp/_certificates.py",
-        "for each in certificates), default",
-        "for each in certificates[:1]), default",
-    ),
+    # The log of changes
     Mutant(
         "control characters reach the log",
         "test_no_text_passes_for_a_record_of_its_own",

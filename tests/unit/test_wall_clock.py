@@ -16,7 +16,6 @@ ALLOWED = {
     "introducer/_websocket_server.py": "the expiry of TURN credentials",
     "keeper/_group_commit.py": "the day on which a copy was used, for its expiry",
     "node/_cli/credentials.py": "shows when a token ends",
-    "node/_doctor/environment.py": "when a certificate expires",
     "node/_member/member.py": "passes it to its node",
     "node/testing.py": "puts it forward for the timers of a test",
     "node/_process/log.py": "the time in log lines",
@@ -29,7 +28,6 @@ ALLOWED = {
     "web/_static/check.mjs": "the date of a report",
     "web/_static/last_view.js": "the time of the last view, as text",
     "web/_shell/storage/cluster_store.py": "the expiry of a backup of local storage",
-    "transport/tcp/_certificates.py": "when a certificate of an own authority expires",
     "transport/tcp/_client.py": "compares clocks for a person",
     "transport/tcp/_mesh.py": "tells its clock to the one above",
 }

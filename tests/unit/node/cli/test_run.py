@@ -31,11 +31,6 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
         ([*KEY], ExitCode.USAGE, "no State specified: pass"),
         ([*KEY, *STATE], ExitCode.USAGE, "no way to reach other members: pass --join"),
         ([*KEY, *STATE, "--join", "db1"], ExitCode.USAGE, "'db1' is not an address like"),
-        (
-            [*KEY, *STATE, "--join", "db1:1", "--certificates", "missing"],
-            ExitCode.USAGE,
-            "certificates cannot be used",
-        ),
         ([*KEY, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
         (
             [*KEY, *STATE, "--introducer", "ws://localhost/v1", "--target-size", "2"],

@@ -52,7 +52,7 @@ def test_with_both_variables_the_token_is_used_where_it_can_be(
 ) -> None:
     used: list[object] = []
 
-    def connector(_server: str, credential: object, _certificates: object) -> None:
+    def connector(_server: str, credential: object) -> None:
         used.append(credential)
         raise ValueError("enough")
 

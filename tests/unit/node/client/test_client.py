@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -11,7 +10,6 @@ import pytest
 
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
-from tests.unit.transport.tcp.authority import Authority
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import (
@@ -178,22 +176,6 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
         await asyncio.to_thread(client.__exit__, None, None, None)
 
 
-async def test_members_with_certificates_of_their_own_demand_one_of_the_client(
-    tmp_path: Path,
-) -> None:
-    files = Authority().issue(tmp_path)
-    (port,) = free_ports(1)
-    address = f"127.0.0.1:{port}"
-    async with Member(Coordination(), KEY, listen=address, certificates=files) as member:
-        member.node.admin.bootstrap()
-        token = await member.tokens.create(ALL_RIGHTS)
-        async with Client(address, token, certificates=files) as client:
-            assert await Cluster(client).add("n") == 1
-        with pytest.raises(ClientRejected, match="requires one from the same authority"):
-            async with Client(address, token):
-                pass
-
-
 # --- errors ---------------------------------------------------------------------------------------
 
 
@@ -308,7 +290,7 @@ async def test_a_lock_with_an_invalid_name_leaves_no_task_that_fails() -> None:
 
 
 async def ask(address: str) -> None:
-    async with CommandConnection(connector(address, KEY, None)) as member:
+    async with CommandConnection(connector(address, KEY)) as member:
         await member.call(GetStatus())
 
 

@@ -51,7 +51,7 @@ async def test_a_command_gets_a_large_result_over_the_network() -> None:
 
     async with cluster() as members:
         members.members[0].client_server.handle = handle
-        async with CommandConnection(connector(members.addresses[0], KEY, None)) as connection:
+        async with CommandConnection(connector(members.addresses[0], KEY)) as connection:
             for _ in range(2):
                 assert await connection.call(GetState(10)) == result
 

@@ -151,7 +151,7 @@ async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
         assert not refused.value.is_final
 
     address = servers.addresses[number]
-    member = connector(address, ClientToken(token), None)
+    member = connector(address, ClientToken(token))
     async with staying_at(address, token) as ends, CommandConnection(member) as command:
         await command.call(ListTokens(60))
         servers.partition([number], {0, 1, 2} - {number})
@@ -191,7 +191,7 @@ async def test_a_member_that_was_frozen_takes_no_request_before_it_checks_the_to
     """What waits in its socket comes before any timer."""
     monkeypatch.setattr(client_server, "_REVIEW_INTERVAL", 3600.0)
     async with cluster() as members:
-        member = connector(members.addresses[0], ClientToken(members.token), None)
+        member = connector(members.addresses[0], ClientToken(members.token))
         async with CommandConnection(member) as command:
             await command.call(ListTokens(60))
             later = monotonic() + client_server.TOKEN_LEASE
@@ -206,7 +206,7 @@ async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
     monkeypatch.setattr(client_server, "_RESPONSE_GRACE", 3600.0)
     async with cluster() as members:
         token = ClientToken(members.token)
-        async with CommandConnection(connector(members.addresses[0], token, None)) as command:
+        async with CommandConnection(connector(members.addresses[0], token)) as command:
             await command.call(RevokeToken(60, token.id))
             with pytest.raises(RequestFailed, match="was revoked"):
                 await command.call(CreateToken(60, ALL_RIGHTS))
@@ -232,7 +232,7 @@ async def test_a_token_makes_no_token_after_it_was_revoked(monkeypatch: pytest.M
     async with cluster() as members:
         member, token = members.members[0], ClientToken(members.token)
         before_next_change(member, lambda: member.tokens.revoke(token.id), monkeypatch)
-        async with CommandConnection(connector(members.addresses[0], token, None)) as command:
+        async with CommandConnection(connector(members.addresses[0], token)) as command:
             with pytest.raises(RequestFailed, match="was revoked"):
                 await command.call(CreateToken(60, ALL_RIGHTS))
         assert len(await member.tokens.list()) == 1

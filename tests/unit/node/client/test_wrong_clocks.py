@@ -104,7 +104,7 @@ async def test_a_token_is_valid_again_when_the_leaders_clock_is_corrected(machin
     assert await machine.states() == ["expired"]
     machine.days_ahead = 0
     assert await machine.states() == ["valid"]
-    async with CommandConnection(connector(machine.address, ClientToken(token), None)) as command:
+    async with CommandConnection(connector(machine.address, ClientToken(token))) as command:
         assert await command.call(ListTokens(60))
 
 

@@ -1,14 +1,12 @@
-"""What `wraft doctor` says about addresses, clocks and certificates."""
+"""What `wraft doctor` says about addresses and clocks."""
 
 import socket
-import time
 
 import pytest
 
 from tools.harness.ports import free_ports
 from wraft.node._doctor.environment import (
     check_addresses,
-    check_certificates,
     check_clocks,
     check_listening,
 )
@@ -74,14 +72,3 @@ def test_a_wrong_clock_is_a_problem(ahead: float, text: str) -> None:
     wrong = AddressReport(address="127.0.0.1:2", member="b", clock_ahead=ahead)
     assert not check_clocks([good]).is_problem
     assert f"The clock of b is {text}" in check_clocks([good, wrong]).text
-
-
-def test_a_certificate_that_expires_soon_is_a_problem() -> None:
-    def expiring(days: float) -> AddressReport:
-        expires = time.time() + days * 86_400
-        return AddressReport(address="127.0.0.1:1", member="a", certificate_expires=expires)
-
-    assert check_certificates([expiring(3_000_000)]).text.endswith("never expire.")
-    assert not check_certificates([expiring(90)]).is_problem
-    assert "in 3 days" in check_certificates([expiring(90), expiring(3)]).text
-    assert check_certificates([expiring(3)]).is_problem

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -35,10 +34,8 @@ def test_tcp_comes_first(options: dict[str, Any], kinds: list[type]) -> None:
     "options, message",
     [
         ({}, "pass listen, join, introducer, keeper or transport"),
-        ({"introducer": URL, "advertise": ("db1:1",)}, "require listen or join"),
+        ({"introducer": URL, "advertise": ("db1:1",)}, "requires listen or join"),
         ({"join": ("db1",)}, "'db1' is not an address like"),
-        ({"listen": ":0", "certificates": (Path("a"),)}, "must have three files"),
-        ({"listen": ":0", "certificates": (Path("a"),) * 3}, "No such file or directory: 'a'"),
     ],
 )
 def test_incomplete_options_are_refused(options: dict[str, Any], message: str) -> None:

@@ -1,23 +1,17 @@
-"""Members may share a certificate. Who has it, but not the cluster key, is no member.
-
-For example a member of another cluster with the same certificate.
-"""
+"""An attacker who has stolen certificates, but not the cluster key, is not a member."""
 
 import asyncio
-import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
-from pathlib import Path
 
 import pytest
 
-from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
-from wraft.transport.tcp._certificates import Certificates
+from wraft.transport.tcp import NoMemberFound, TcpClient
+from wraft.transport.tcp._certificates import Tls, derive_tls
 
 pytestmark = pytest.mark.real_clock
 
@@ -25,7 +19,7 @@ Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 @asynccontextmanager
-async def attacker(certificates: Certificates, handle: Handle) -> AsyncIterator[str]:
+async def attacker(tls: Tls, handle: Handle) -> AsyncIterator[str]:
     """Accept connections instead of a member. Yield the address."""
     tasks: set[asyncio.Task[None]] = set()
 
@@ -41,7 +35,7 @@ async def attacker(certificates: Certificates, handle: Handle) -> AsyncIterator[
             writer.transport.abort()
 
     server = await asyncio.start_server(
-        accept, "127.0.0.1", 0, ssl=certificates.current().server, ssl_shutdown_timeout=0.1
+        accept, "127.0.0.1", 0, ssl=tls.server, ssl_shutdown_timeout=0.1
     )
     try:
         yield f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
@@ -59,31 +53,29 @@ async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> No
     writer.close()
 
 
-async def test_nobody_can_pass_on_the_proofs_of_two_members(
-    start: StartMember, tmp_path: Path
-) -> None:
-    certificates = CertificateFiles(*Authority().issue(tmp_path))
-    one = await start(1, certificates=certificates)
+async def test_nobody_can_pass_on_the_proofs_of_two_members(start: StartMember) -> None:
+    one = await start(1)
 
     async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        tls: ssl.SSLContext = certificates.current().client
+        tls = two.transport._keyring.tls.client
         there = await asyncio.open_connection("127.0.0.1", one.transport.port, ssl=tls)
         try:
             await asyncio.gather(copy(reader, there[1]), copy(there[0], writer))
         finally:
             there[1].transport.abort()
 
-    async with attacker(certificates, relay) as address:
-        two = await start(2, certificates=certificates, join=address, listen=None)
+    async with attacker(one.transport._keyring.tls, relay) as address:
+        two = await start(2, join=address, listen=None)
         await eventually(lambda: two.events, "it is told")
         assert isinstance(two.events[0], AddressFailed)
         assert one.changes == []
         await two.transport.stop()
 
 
-async def test_a_client_does_not_accept_its_own_proof(start: StartMember, tmp_path: Path) -> None:
-    certificates = CertificateFiles(*Authority().issue(tmp_path))
-    async with attacker(certificates, copy) as address:
-        client = TcpClient(KEY, address, certificates=certificates)
+async def test_a_client_does_not_accept_its_own_proof(start: StartMember) -> None:
+    tls = derive_tls(KEY)
+    async with attacker(tls, copy) as address:
+        client = TcpClient(KEY, address)
+        client._tls = tls  # With the same certificate at both ends, only the roles differ.
         with pytest.raises(NoMemberFound, match="another cluster key"):
             await client.connect(print, print)

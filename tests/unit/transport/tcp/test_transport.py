@@ -1,18 +1,15 @@
 """Members connect over TCP, notice each other's end, and connect again."""
 
 import asyncio
-from pathlib import Path
 
 import pytest
 
-from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.clients.test_token_handshake import as_member, stranger
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected, run_program
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
-from wraft.transport.tcp import CertificateFiles
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -96,20 +93,6 @@ async def test_a_member_with_another_key_learns_nothing(start: StartMember) -> N
         connection.send(as_member(connection.ends, OTHER_KEY))
         assert await connection.reader.read() == b""
     assert one.events == []
-
-
-async def test_an_expired_certificate_is_named_at_both_ends(
-    start: StartMember, tmp_path: Path
-) -> None:
-    authority = Authority()
-    valid = CertificateFiles(*authority.issue(tmp_path / "valid"))
-    expired = CertificateFiles(*authority.issue(tmp_path / "expired", year=1971))
-    one = await start(1, certificates=valid)
-    two = await start(2, certificates=expired, join=one.address)
-    three = await start(3, certificates=valid, join=two.address)
-    await eventually(lambda: two.events and three.events, "both are told")
-    assert "the certificate used here has expired" in two.events[0].reason
-    assert "its certificate has expired" in three.events[0].reason
 
 
 @pytest.mark.parametrize("older_listens", [True, False])

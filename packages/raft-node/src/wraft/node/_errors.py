@@ -33,7 +33,7 @@ class NotConnected(NodeError):
 
 
 class ClientRejected(NotConnected):
-    """The members rejected the client's token or certificate, or do not run `Coordination`."""
+    """The members rejected the client's token, or do not run `Coordination`."""
 
 
 class RequestFailed(NodeError):

@@ -26,7 +26,6 @@ async def test_one_member_leads_to_all_addresses(
         }
         assert reports[two.address].owner == two.node_id
         assert abs(reports[two.address].clock_ahead) < 60
-        assert reports[two.address].certificate_expires > 2.5e11
     (failed,) = [report for report in await stranger.probe() if not report.member]
     assert (failed.address, failed.error) == (nobody, "Connection refused")
     assert one.peers == {two.node_id}, "nobody took it for a member"

@@ -28,7 +28,7 @@ from wraft.transport.common.unstable.client_token import (
 )
 from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient, verifier_of
 from wraft.transport.tcp._addresses import Addresses
-from wraft.transport.tcp._certificates import DerivedCertificates, NoCertificate
+from wraft.transport.tcp._certificates import anonymous_tls, derive_tls
 from wraft.transport.tcp._control_frames import (
     CONTROL,
     LENGTH,
@@ -94,7 +94,7 @@ class Stranger:
 @asynccontextmanager
 async def stranger(member: Member) -> AsyncIterator[Stranger]:
     async with asyncio.timeout(TIMEOUT):
-        tls = NoCertificate().current().client
+        tls = anonymous_tls().client
         streams = await asyncio.open_connection("127.0.0.1", member.transport.port, ssl=tls)
         try:
             yield Stranger(*streams)
@@ -227,7 +227,7 @@ async def test_a_client_believes_nobody_who_does_not_know_its_token(
     member = await start(1)
     serve(member, Verdict.ACCEPTED, VERIFIER)
     (port,) = free_ports(1)
-    async with attacker(DerivedCertificates("f" * 32), answer) as address:
+    async with attacker(derive_tls("f" * 32), answer) as address:
         for others, is_final in ((), True), ((f"127.0.0.1:{port}",), False):
             with pytest.raises(NoMemberFound, match="does not know the token") as refused:
                 await TcpClient(TOKEN, [address, *others]).connect(print, print)

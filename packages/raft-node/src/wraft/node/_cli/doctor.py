@@ -28,7 +28,6 @@ from wraft.node._client.command_connection import call_member
 from wraft.node._data_directory import ADDRESSES, read_identity
 from wraft.node._doctor.environment import (
     check_addresses,
-    check_certificates,
     check_clocks,
     check_disk_speed,
     check_free_space,
@@ -72,16 +71,14 @@ def doctor(options: Options, **given: Any) -> ExitCode:
 def _examine(options: Options, given: Mapping[str, Any]) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
     if data is None and given["introducer"] and not _given_keys(options):
-        network = read_network(options, given)
+        network = read_network(given)
         return _examine_introducers(network, _site_keepers(network))
     directory = Path(data or ".")
     if index := unfinished_entry(directory):
         return iter([Finding("entry", describe_unfinished(index), skip_advice(index, directory))])
     if _is_running(directory):
         return examine_running(directory)
-    return _examine_stopped(
-        directory, _given_keys(options), read_network(options, given, may_be_empty=True)
-    )
+    return _examine_stopped(directory, _given_keys(options), read_network(given, may_be_empty=True))
 
 
 def _given_keys(options: Options) -> tuple[str, ...]:
@@ -153,7 +150,7 @@ def _examine_stopped(directory: Path, keys: Sequence[str], network: Network) -> 
         return
     listen = network.listen or DEFAULT_LISTEN
     yield asyncio.run(check_listening(listen))
-    tcp = Network(listen, network.join, certificates=network.certificates)
+    tcp = Network(listen, network.join)
     transport = tcp.make_transport(*keys, addresses=directory / ADDRESSES)
     reports = asyncio.run(probe_addresses(transport))
     yield from _examine_addresses(reports, own=own, own_port=int(listen.rpartition(":")[2]))
@@ -181,7 +178,6 @@ def _examine_addresses(
     answers = [report for report in reports if report.member]
     if answers:
         yield check_clocks(answers)
-        yield check_certificates(answers)
 
 
 # --- introducers ----------------------------------------------------------------------------------

@@ -21,7 +21,6 @@ from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,
     Subcommand,
-    certificates_option,
     cluster_keys,
     data_directory,
     data_option,
@@ -96,7 +95,6 @@ def _addresses(text: str) -> tuple[str, ...]:
     "the addresses at which others can reach this member, if it is in a container or behind NAT",
     type=_addresses,
 )
-@certificates_option
 @option(
     "--introducer URL",
     "the address of an introducer (ws://localhost:8765/v1) or an MQTT broker "
@@ -152,7 +150,7 @@ def run(options: Options, **given: Any) -> ExitCode:
         state=load_state(state_name),
         state_name=state_name,
         cluster_key="\n".join(cluster_keys(options.key_file)),
-        network=read_network(options, given),
+        network=read_network(given),
         data_directory=directory,
         name=given["name"],
         config=Config(
@@ -180,9 +178,7 @@ def _state_name(name: str | None, directory: Path) -> str:
     return identity.state
 
 
-def read_network(
-    options: Options, given: Mapping[str, Any], *, may_be_empty: bool = False
-) -> Network:
+def read_network(given: Mapping[str, Any], *, may_be_empty: bool = False) -> Network:
     """Return the network that the options describe.
 
     :param may_be_empty: accept options that specify no transport
@@ -203,7 +199,6 @@ def read_network(
         listen=given["listen"],
         join=given["join"] or (),
         advertise=given["advertise"] or (),
-        certificates=options.certificates,
         introducer=tuple(introducers),
         introducer_token_file=given["introducer_token_file"],
         keeper=tuple(dict.fromkeys(given["keeper"])),

@@ -53,7 +53,6 @@ class Options(msgspec.Struct, frozen=True):
     server: str | None = None
     token_file: Path | None = None
     key_file: Path | None = None
-    certificates: list[Path] | None = None
     json: bool = False
     timeout: float = REQUEST_TIMEOUT
 
@@ -157,12 +156,6 @@ def member_name(text: str) -> str:
 COUNT: Final = click.IntRange(0, MAX_COUNT)
 """A number that fits in a request."""
 
-certificates_option: Final = option(
-    "--certificates DIR",
-    "use your own TLS certificates: a directory containing cert.pem, its private key in key.pem, "
-    "and the cluster's certificate authority in ca.pem",
-    type=lambda text: [_directory(text) / f"{name}.pem" for name in ("cert", "key", "ca")],
-)
 data_option: Final = option(
     "--data DIR", f"the member's data directory (default: ${DATA_VARIABLE})", type=_directory
 )
@@ -192,7 +185,6 @@ member_options: Final = combine(
         f"but not for put, get, delete, watch or lock (default without a token: ${KEY_VARIABLE})",
         type=Path,
     ),
-    certificates_option,
     json_option,
 )
 
@@ -228,7 +220,7 @@ def find_member(options: Options, *, takes_token: bool = True) -> Connector:
         return LocalConnector(data_directory(options))
     credential = _credential(options, takes_token=takes_token)
     with _errors_of_server():
-        return connector(server, credential, options.certificates)
+        return connector(server, credential)
 
 
 def _credential(options: Options, *, takes_token: bool) -> ClientToken | Sequence[str]:
@@ -260,7 +252,7 @@ def make_client(options: Options) -> Client:
         )
     token = _token(options.token_file)
     with _errors_of_server():
-        return Client(server, token, certificates=options.certificates, timeout=options.timeout)
+        return Client(server, token, timeout=options.timeout)
 
 
 @contextmanager
@@ -269,8 +261,6 @@ def _errors_of_server() -> Iterator[None]:
         yield
     except ValueError as error:
         raise InvalidArgument(f"--server: {error}") from error
-    except OSError as error:
-        raise InvalidArgument(f"the certificates cannot be used: {error}") from error
 
 
 def _server(options: Options) -> str | None:

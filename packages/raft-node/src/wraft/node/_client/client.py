@@ -13,7 +13,6 @@ from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
 from functools import cache, partial
 from itertools import count
-from pathlib import Path
 from random import SystemRandom
 from types import TracebackType
 from typing import Any, Final, Protocol, Self, TypeVar, get_type_hints
@@ -90,12 +89,10 @@ class Client:
     :param server: the address of a member, or several separated by commas
     :param token: the token itself (not a file name), from `wraft token create` or `Member.tokens`
     :param data_directory: connect to the local member in this directory instead of to `server`
-    :param certificates: as for `Member`, if the cluster uses your own certificates
     :param owner: the name under which this program holds locks. Defaults to "host:process id"
     :param timeout: the timeout of each call and of the first connection, in seconds. For a large
         response, it applies to each page
     :raises ValueError: the address or the token is malformed
-    :raises OSError: a certificate cannot be used
     """
 
     _own_thread: LoopThread | None = None
@@ -124,7 +121,6 @@ class Client:
         token: str | None = None,
         *,
         data_directory: str | os.PathLike[str] | None = None,
-        certificates: Sequence[str | os.PathLike[str]] | None = None,
         owner: str | None = None,
         timeout: float = 10.0,
     ) -> None:
@@ -132,7 +128,7 @@ class Client:
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
         elif data_directory is None and server is not None and token is not None:
-            self._connector = connector(server, ClientToken(token), certificates, fail_fast=True)
+            self._connector = connector(server, ClientToken(token), fail_fast=True)
         else:
             raise ValueError("give either server and token, or data_directory")
         self._owner = owner
@@ -451,7 +447,6 @@ def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
 def connector(
     server: str | Sequence[str],
     credential: ClientToken | Sequence[str],
-    certificates: Sequence[str | os.PathLike[str]] | None,
     *,
     fail_fast: bool = False,
 ) -> Connector:
@@ -460,11 +455,10 @@ def connector(
     :param credential: a token, or the cluster keys
     :param fail_fast: give up on a silent member sooner. Only for callers that can retry safely
     :raises ValueError: an address is malformed
-    :raises OSError: a certificate cannot be used
     """
     # The transport is slow to import, and is not needed to reach a local member.
     from wraft.transport.common import ConnectionSettings  # noqa: PLC0415  see above
-    from wraft.transport.tcp import CertificateFiles, TcpClient  # noqa: PLC0415
+    from wraft.transport.tcp import TcpClient  # noqa: PLC0415
 
     # After a failover, all pending commands are resent in one burst.
     settings = ConnectionSettings(send_limit=16 * 2**20)
@@ -472,12 +466,7 @@ def connector(
         settings = replace(
             settings, ping_interval=_SILENCE_TIMEOUT / 6, dead_after=_SILENCE_TIMEOUT
         )
-    return TcpClient(
-        credential,
-        server,
-        certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
-        settings=settings,
-    )
+    return TcpClient(credential, server, settings=settings)
 
 
 _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {

@@ -22,16 +22,10 @@ from wraft.node._data_directory import journal_bytes
 from wraft.node._doctor.finding import MAX_CLOCK_DIFFERENCE, Finding
 from wraft.transport.common import AddressReport
 
-RENEW_BEFORE: Final = 14 * 86_400.0
-"""Warn this many seconds before a certificate expires."""
-_NEVER: Final = 250_000_000_000.0
-"""Only certificates derived from the cluster key expire later than this Unix time."""
-
 _ADVICE: Final = (
     ("refused", "Nothing is listening there. Start the member, or correct the address."),
     ("no answer", "Start the machine, or open this TCP port in its firewall."),
-    ("expired", "Replace the certificate, or set the clock."),
-    ("cluster key", "Give both members the same --key-file, and the same authority in ca.pem."),
+    ("cluster key", "Give both members the same --key-file."),
     ("TLS failed", "Another program seems to be listening there. Correct the address."),
     ("version", "Update the older of the two programs."),
     ("ame", "Correct the name, or add it to the DNS or to /etc/hosts."),  # "Name or service ..."
@@ -132,21 +126,8 @@ def check_clocks(reports: Sequence[AddressReport]) -> Finding:
         "clocks",
         f"The clock of {worst.member} is {abs(ahead):.0f} seconds {direction} this machine's.",
         "Synchronize both with a time server, for example with chrony. Raft does not need this, "
-        "but `Context.now`, token expiry and your own certificates do.",
+        "but `Context.now` and token expiry do.",
     )
-
-
-def check_certificates(reports: Sequence[AddressReport]) -> Finding:
-    """Report the certificate that expires first."""
-    first = min(reports, key=lambda report: report.certificate_expires)
-    if first.certificate_expires > _NEVER:
-        return Finding("certificates", "They come from the cluster key and never expire.")
-    left = first.certificate_expires - time.time()
-    text = f"The certificate of {first.member} expires first, in {left / 86_400:.0f} days."
-    if left > RENEW_BEFORE:
-        return Finding("certificates", text)
-    advice = "Replace its files. The member reloads them automatically."
-    return Finding("certificates", text, advice)
 
 
 # --- this machine's disk and open file limit ------------------------------------------------------

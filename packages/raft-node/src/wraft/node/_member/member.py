@@ -81,8 +81,6 @@ class Member(Generic[S_co]):
         enough
     :param advertise: the addresses at which others can reach this member, if they differ from this
         machine's
-    :param certificates: your own certificate, private key and certificate authority for TCP, as PEM
-        files. Cannot be combined with `introducer` or `keeper`
     :param introducer: the address of an introducer for WebRTC, such as "ws://host:port/v1", or
         several for redundancy. With `listen` or `join`, WebRTC is the fallback for members that TCP
         cannot reach
@@ -123,7 +121,6 @@ class Member(Generic[S_co]):
         listen: str | None = None,
         join: Sequence[str] = (),
         advertise: Sequence[str] = (),
-        certificates: Sequence[str | os.PathLike[str]] | None = None,
         introducer: str | Sequence[str] | None = None,
         keeper: str | Sequence[str] = (),
         transport: Transport | None = None,
@@ -148,7 +145,6 @@ class Member(Generic[S_co]):
             listen=listen,
             join=join,
             advertise=advertise,
-            certificates=certificates,
             introducer=introducer,
             introducer_token_file=introducer_token_file,
             keeper=keeper,

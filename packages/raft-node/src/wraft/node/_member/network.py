@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from wraft.transport.webrtc.native import NativeTransport
 
     Event = TransportEvent | TcpEvent | KeeperEvent
-    from wraft.transport.common import AddressReport, PeerStats
+    from wraft.transport.common import PeerStats
     from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 DEFAULT_LISTEN: Final = ":7400"
@@ -36,17 +36,9 @@ class Network(msgspec.Struct, frozen=True):
     listen: str | None = None
     join: str | Sequence[str] = ()
     advertise: str | Sequence[str] = ()
-    certificates: Sequence[str | os.PathLike[str]] | None = None
     introducer: str | Sequence[str] | None = None
     introducer_token_file: str | os.PathLike[str] | None = None
     keeper: str | Sequence[str] = ()
-
-    def __post_init__(self) -> None:
-        if self.certificates and (self.introducers or self.keeper):
-            raise InvalidConfig(
-                "your own certificates cannot be combined with an introducer or a keeper, which "
-                "would admit anyone who has the cluster key. Remove one or the other"
-            )
 
     @property
     def is_empty(self) -> bool:
@@ -77,8 +69,8 @@ class Network(msgspec.Struct, frozen=True):
         :raises InvalidConfig: options are missing, malformed, or conflicting
         :raises ValueError: the address of an introducer or a keeper is malformed
         """
-        if (self.advertise or self.certificates) and not self.uses_tcp:
-            raise InvalidConfig("advertise and certificates require listen or join")
+        if self.advertise and not self.uses_tcp:
+            raise InvalidConfig("advertise requires listen or join")
         if self.introducer_token_file and not (self.introducers or self.keeper):
             raise InvalidConfig("introducer_token_file requires an introducer or a keeper")
         # Each key has its own room at an introducer or a keeper.
@@ -103,31 +95,19 @@ class Network(msgspec.Struct, frozen=True):
         on_event: Callable[[Event], None] | None,
     ) -> TcpTransport:
         # The transports are slow to import, and most commands do not need them.
-        from wraft.transport.tcp import CertificateFiles, TcpTransport  # noqa: PLC0415  see above
+        from wraft.transport.tcp import TcpTransport  # noqa: PLC0415  see above
 
-        files = [Path(file) for file in self.certificates or ()]
-        if len(files) not in {0, 3}:
-            raise InvalidConfig("certificates must have three files: certificate, key, authority")
         try:
-            certificates = CertificateFiles(*files) if files else None
-            if certificates is not None and not certificates.is_for_members:
-                raise InvalidConfig(
-                    f"{files[0]} is not a valid member certificate: its extended key usage must "
-                    "include both serverAuth and clientAuth"
-                )
             return TcpTransport(
                 keys,
                 listen=DEFAULT_LISTEN if self.listen is None else self.listen,
                 advertise=self.advertise,
                 join=self.join,
                 addresses=addresses,
-                certificates=certificates,
                 on_event=on_event,
             )
         except ValueError as error:
             raise InvalidConfig(str(error)) from error
-        except OSError as error:
-            raise InvalidConfig(f"certificates cannot be used: {error}") from error
 
     def _webrtc(self, key: str, on_event: Callable[[Event], None] | None) -> NativeTransport:
         try:

@@ -4,7 +4,6 @@ The members find each other by their addresses and need no introducer.
 """
 
 from wraft.transport.tcp._addresses import parse_address
-from wraft.transport.tcp._certificates import CertificateFiles
 from wraft.transport.tcp._client import NoMemberFound, TcpClient
 from wraft.transport.tcp._client_connection import ClientConnection
 from wraft.transport.tcp._control_frames import verifier_of
@@ -13,7 +12,6 @@ from wraft.transport.tcp._peers import TcpEvent
 from wraft.transport.tcp._transport import TcpTransport
 
 __all__ = [
-    "CertificateFiles",
     "ClientConnection",
     "Listener",
     "NoMemberFound",

@@ -2,27 +2,23 @@
 
 All members derive the same certificate authority from the cluster key, and each issues its own
 certificate at startup, so there is nothing to set up, renew or copy. These certificates never
-expire, so a wrong clock cannot lock a member out. Alternatively, you can supply your own
-certificate files.
+expire, so a wrong clock cannot lock a member out.
 
 The certificates do not identify a member, so whoever connects learns nothing before proving the
-cluster key or a token. A client with a token needs a certificate only if the members use their own.
+cluster key or a token. A client with a token needs no certificate.
 """
 
 import datetime as dt
 import hashlib
-import logging
 import os
 import secrets
 import ssl
 import tempfile
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
-from math import inf
 from pathlib import Path
-from typing import Any, Final, NamedTuple, Protocol
+from typing import Final, NamedTuple
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -42,12 +38,6 @@ _ORDER: Final = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC6325
 _FIRST_DAY: Final = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 _NEVER: Final = dt.datetime(9999, 12, 31, 23, 59, 59, tzinfo=dt.UTC)
 """What RFC 5280, 4.1.2.5 prescribes for a certificate that does not expire."""
-_MEMBER_USAGE: Final = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
-"""A member accepts connections and makes them."""
-_UNREADABLE: Final = (x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType)
-"""What cryptography raises, besides ValueError, for a certificate that OpenSSL may accept."""
-
-_log = logging.getLogger("wraft.transport.tcp")
 
 
 class Tls(NamedTuple):
@@ -57,39 +47,10 @@ class Tls(NamedTuple):
     client: ssl.SSLContext
     fingerprint: bytes
     """The SHA-256 of this member's certificate."""
-    authorities: frozenset[bytes] = frozenset()
-    """The certificates in the file of authorities, if there is one (DER)."""
 
 
-class Chain(NamedTuple):
-    """The relevant facts about a certificate chain. The default represents no certificate."""
-
-    is_for_members: bool = False
-    """No extended key usage in it leaves out TLS servers, or TLS clients."""
-    expires: float = inf
-    """The Unix time at which the first of them expires."""
-    authorities: frozenset[bytes] = frozenset()
-    """Those of them that were in `Tls.authorities`."""
-
-    def why_invalid(self, tls: Tls) -> str | None:
-        """Return why a connection that has verified this chain earlier must end now, or None."""
-        if not self.authorities <= tls.authorities:
-            return "the authority of its certificate is no longer trusted"
-        if time.time() > self.expires:
-            return "its certificate has expired"
-        return None
-
-
-class Certificates(Protocol):
-    """Where a transport gets its certificates from."""
-
-    def current(self) -> Tls:
-        """Return what to use for a connection that begins now."""
-        ...
-
-
-class DerivedCertificates:
-    """A certificate that this member issues for itself, with an authority from the cluster key.
+def derive_tls(*cluster_keys: str) -> Tls:
+    """Issue a certificate for this member, with an authority derived from the cluster key.
 
     With two keys it accepts both authorities. The newer one issues the certificate, and the older
     one certifies the newer (RFC 4210, 4.4: "new with old"), so a peer with either key accepts it.
@@ -97,122 +58,19 @@ class DerivedCertificates:
     :param cluster_keys: the newest last
     :raises ValueError: a cluster key is malformed
     """
-
-    def __init__(self, *cluster_keys: str) -> None:
-        keys = [_authority_key(key) for key in reversed(cluster_keys)]
-        authorities = [_issue(_AUTHORITY, key, key, _AUTHORITY) for key in keys]
-        member_key = ec.generate_private_key(ec.SECP256R1())
-        chain = [_issue(_MEMBER, member_key, keys[0], _AUTHORITY)]
-        chain += (_issue(_AUTHORITY, new, old, _AUTHORITY) for new, old in pairwise(keys))
-        self._tls = _load(authorities, chain, member_key)
-
-    def current(self) -> Tls:
-        return self._tls
+    keys = [_authority_key(key) for key in reversed(cluster_keys)]
+    authorities = [_issue(_AUTHORITY, key, key) for key in keys]
+    member_key = ec.generate_private_key(ec.SECP256R1())
+    chain = [_issue(_MEMBER, member_key, keys[0])]
+    chain += (_issue(_AUTHORITY, new, old) for new, old in pairwise(keys))
+    return _load(authorities, chain, member_key)
 
 
-class CertificateFiles:
-    """Certificates in PEM files, which may be replaced while the transport runs.
-
-    New connections use the new files. If those cannot be read, the old certificates stay in use. A
-    connection ends within `ConnectionSettings.ping_interval` after the peer's certificate or one of
-    its issuers expires, or its authority is removed from the file. CRLs are not checked.
-
-    :param certificate: the certificate, followed by intermediate ones. If they have an extended key
-        usage, a member needs both serverAuth and clientAuth, and a client only clientAuth
-    :param key: its unencrypted private key
-    :param authority: the authorities that have issued the certificates of all members
-    :raises OSError: a file cannot be read
-    :raises ssl.SSLError, ValueError: a file is invalid, or the key does not match the certificate
-    """
-
-    def __init__(self, certificate: Path | str, key: Path | str, authority: Path | str) -> None:
-        self._files = (Path(certificate), Path(key), Path(authority))
-        self._version = self._read_version()
-        self._tls = self._load()
-        self._error = ""
-
-    @property
-    def is_for_members(self) -> bool:
-        """Whether the extended key usage lets a member use this certificate."""
-        return _chain(_read_certificates(self._files[0]), self._tls).is_for_members
-
-    def current(self) -> Tls:
-        try:
-            version = self._read_version()
-            if version != self._version:
-                self._version, self._error = version, ""
-                self._tls = self._load()
-                _log.info("loaded the new certificate in %s", self._files[0])
-        except (OSError, ValueError) as error:  # also an SSLError
-            if str(error) != self._error:  # This is asked every second.
-                self._error = str(error)
-                _log.warning(
-                    "%s: the old certificate stays in use, as does the old authority: %s",
-                    self._files[0],
-                    error,
-                )
-        return self._tls
-
-    def _read_version(self) -> list[tuple[int, ...]]:
-        stats = [file.stat() for file in self._files]
-        # A new owner changes only the ctime. Perhaps the file could not be read before.
-        return [(stat.st_ino, stat.st_mtime_ns, stat.st_ctime_ns, stat.st_size) for stat in stats]
-
-    def _load(self) -> Tls:
-        certificate, key, authority = self._files
-        authorities = _read_certificates(authority)
-        server, client = _contexts()
-        for context in (server, client):
-            context.load_cert_chain(certificate, key, password="")  # It must not ask for one.
-            context.load_verify_locations(cadata=b"".join(authorities))
-        fingerprint = hashlib.sha256(_read_certificates(certificate)[0]).digest()
-        return Tls(server, client, fingerprint, frozenset(authorities))
-
-
-class NoCertificate:
+def anonymous_tls() -> Tls:
     """For a client with a token. Accepts any certificate, as the token authenticates the member."""
-
-    def __init__(self) -> None:
-        server, client = _contexts()
-        client.verify_mode = ssl.CERT_NONE
-        self._tls = Tls(server, client, hashlib.sha256(b"").digest())
-
-    def current(self) -> Tls:
-        return self._tls
-
-
-def _read_certificates(file: Path) -> list[bytes]:
-    """:raises ValueError: the file has no certificate, or an invalid one"""
-    try:
-        found = x509.load_pem_x509_certificates(file.read_bytes())
-    except (ValueError, *_UNREADABLE) as error:
-        raise ValueError(f"{file} must contain certificates as PEM: {error}") from error
-    return [each.public_bytes(serialization.Encoding.DER) for each in found]
-
-
-def chain_of_peer(connection: ssl.SSLObject, tls: Tls) -> Chain:
-    """Return the chain that the handshake has verified.
-
-    :raises ValueError: a certificate cannot be read
-    """
-    # SSLObject has this method from Python 3.13 on. pip reaches it in the same way before that.
-    inner: Any = connection._sslobj  # type: ignore[attr-defined]  # noqa: SLF001
-    chain = inner.get_verified_chain() or ()
-    return _chain([ssl.PEM_cert_to_DER_cert(each.public_bytes()) for each in chain], tls)
-
-
-def _chain(encoded: Sequence[bytes], tls: Tls) -> Chain:
-    try:
-        certificates = [x509.load_der_x509_certificate(each) for each in encoded]
-        values = [extension.value for each in certificates for extension in each.extensions]
-    except _UNREADABLE as error:
-        raise ValueError(str(error)) from error
-    usages = [value for value in values if isinstance(value, x509.ExtendedKeyUsage)]
-    return Chain(
-        bool(certificates) and all(_MEMBER_USAGE.issubset(usage) for usage in usages),
-        min((each.not_valid_after_utc.timestamp() for each in certificates), default=inf),
-        tls.authorities.intersection(encoded),
-    )
+    server, client = _contexts()
+    client.verify_mode = ssl.CERT_NONE
+    return Tls(server, client, hashlib.sha256(b"").digest())
 
 
 def fingerprint_of_peer(tls: ssl.SSLObject) -> bytes:
@@ -246,15 +104,14 @@ def _issue(
     name: str,
     key: ec.EllipticCurvePrivateKey,
     issuer_key: ec.EllipticCurvePrivateKey,
-    issuer: str,
 ) -> x509.Certificate:
     """Issue a certificate; one that has the name of its issuer is an authority."""
-    is_authority = name == issuer
+    is_authority = name == _AUTHORITY
     usage = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
     builder = (
         x509.CertificateBuilder()
         .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]))
-        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, issuer)]))
+        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, _AUTHORITY)]))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
         .not_valid_before(_FIRST_DAY)
@@ -330,30 +187,24 @@ def _file_with(content: bytes) -> Iterator[str]:
 
 
 class Keyring:
-    """`Certificates` that name the keys in the handshake, and a `Prover` for each key.
+    """TLS contexts that name the keys in the handshake, and a `Prover` for each key.
 
     The handshake chooses a key that both ends have, by its name (ALPN, RFC 7301). Nobody has proved
     anything at that point, so the choice grants nothing: the identities then prove the key.
 
     :param cluster_keys: one key, or the old one and the new one
-    :param own: None: the certificates are derived from the keys
     :raises ValueError: a key is malformed
     """
 
-    def __init__(self, cluster_keys: str | Sequence[str], own: Certificates | None) -> None:
+    def __init__(self, cluster_keys: str | Sequence[str]) -> None:
         keys = (cluster_keys,) if isinstance(cluster_keys, str) else tuple(cluster_keys)
         if len(keys) not in {1, 2}:
             raise ValueError(f"there are {len(keys)} cluster keys: pass one or two")
         self.newest = keys[-1]
         self._provers = {_protocol(key): Prover(key) for key in reversed(keys)}
-        self._protocols = list(self._provers)
-        self._certificates = own or DerivedCertificates(*keys)
-
-    def current(self) -> Tls:
-        tls = self._certificates.current()
-        tls.client.set_alpn_protocols(self._protocols)
-        tls.server.set_alpn_protocols(self._protocols)
-        return tls
+        self.tls = derive_tls(*keys)
+        self.tls.client.set_alpn_protocols(list(self._provers))
+        self.tls.server.set_alpn_protocols(list(self._provers))
 
     def prover_of(self, protocol: str) -> Prover:
         """Return the prover of the key that a handshake has chosen.

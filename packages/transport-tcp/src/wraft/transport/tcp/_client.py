@@ -21,7 +21,7 @@ from wraft.transport.tcp._addresses import (
     parse_address,
     parse_addresses,
 )
-from wraft.transport.tcp._certificates import Certificates, Keyring, NoCertificate
+from wraft.transport.tcp._certificates import Keyring, Tls, anonymous_tls
 from wraft.transport.tcp._client_connection import ClientConnection
 from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection, explain
 from wraft.transport.tcp._control_frames import (
@@ -71,7 +71,6 @@ class TcpClient:
         credential: ClientToken | str | Sequence[str],
         addresses: str | Sequence[str],
         *,
-        certificates: Certificates | None = None,
         settings: ConnectionSettings | None = None,
     ) -> None:
         self._given = parse_addresses(addresses)
@@ -80,9 +79,10 @@ class TcpClient:
         self._prover: ClientToken | Keyring
         if isinstance(credential, ClientToken):
             self._prover = credential
-            self._certificates = certificates or NoCertificate()
+            self._tls = anonymous_tls()
         else:
-            self._prover = self._certificates = Keyring(credential, certificates)
+            self._prover = Keyring(credential)
+            self._tls = self._prover.tls
         self._settings = settings or ConnectionSettings()
         self._id = secrets.token_hex(8)
         self._book = AddressBook(self._id)
@@ -116,7 +116,7 @@ class TcpClient:
                 endpoints = _rotate(await _resolve(address), self._last_endpoints.get(address))
                 attempt.endpoint, *others = endpoints
                 waiting.extendleft((address, other) for other in reversed(others))
-            return await attempt.connect(self._certificates)
+            return await attempt.connect(self._tls)
 
         try:
             while waiting or attempts:
@@ -209,20 +209,19 @@ class _Attempt:
         self._loop = asyncio.get_running_loop()
         self._client_connection: ClientConnection | None = None
         self._is_ready = False
-        self._check_certificate: Callable[[], None] = lambda: None
         self._timer: asyncio.TimerHandle | None = None
 
-    async def connect(self, certificates: Certificates) -> ClientConnection:
+    async def connect(self, tls: Tls) -> ClientConnection:
         """Connect, and wait until the connection is ready.
 
         :raises OSError: this failed
         """
         async with asyncio.timeout(CONNECT_TIMEOUT):
-            return await self._connect(certificates)
+            return await self._connect(tls)
 
-    async def _connect(self, certificates: Certificates) -> ClientConnection:
+    async def _connect(self, tls: Tls) -> ClientConnection:
         _, connection = await self._loop.create_connection(
-            lambda: TlsConnection(self, certificates.current(), server=False),
+            lambda: TlsConnection(self, tls, server=False),
             *(self.endpoint or self.address),
         )
         try:
@@ -233,7 +232,6 @@ class _Attempt:
         self.is_refused = self.is_refused or connection.is_refused
         if self._client_connection is None or not self._is_ready:
             raise ConnectionError(connection.error)
-        self._check_certificate = lambda: connection.check_certificate(certificates.current())
         return self._client_connection
 
     def on_accepted(self, connection: TlsConnection) -> None:
@@ -286,7 +284,6 @@ class _Attempt:
                 self.report,
                 member=identity.member,
                 clock_ahead=identity.clock - between if identity.clock else 0.0,
-                certificate_expires=connection.chain.expires,
             )
             return identity.member
         answer = decode_answer(frame, self._prover, self._own, *connection.ends)
@@ -315,7 +312,6 @@ class _Attempt:
             self._on_ended(reason)
 
     def _tick(self) -> None:
-        self._check_certificate()
         if self._client_connection is not None:
             self._client_connection.tick(self._loop.time())
         self._timer = self._loop.call_later(self._settings.ping_interval, self._tick)
@@ -395,7 +391,7 @@ async def _probe_endpoint(
     )
     try:
         async with asyncio.timeout(_PROBE_TIMEOUT):
-            client_connection = await attempt.connect(keyring)
+            client_connection = await attempt.connect(keyring.tls)
         client_connection.close("the probe has ended")
     except OSError as error:
         if not attempt.report.member:  # Otherwise it is a member that takes no more clients.

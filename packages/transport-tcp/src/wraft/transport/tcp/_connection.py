@@ -14,7 +14,7 @@ from typing import Final, Protocol, cast
 from wraft.transport.common.unstable.framing import MAX_FRAME, FrameError
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
 from wraft.transport.common.unstable.time_share import TimeShare
-from wraft.transport.tcp._certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
+from wraft.transport.tcp._certificates import Tls, fingerprint_of_peer
 from wraft.transport.tcp._control_frames import CONTROL, LENGTH, MAX_CONTROL
 
 CONNECT_TIMEOUT: Final = 10.0
@@ -69,8 +69,6 @@ class TlsConnection(asyncio.Protocol):
         self.ends = (b"", b"")
         """Names for this end and the other one, which no other connection has. They are known after
         the TLS handshake."""
-        self.chain = Chain()
-        """The certificates of the other end, after the TLS handshake."""
         self.protocol = ""
         """What the TLS handshake has chosen: see `Keyring`."""
         self.error = "the peer closed the connection"
@@ -132,11 +130,6 @@ class TlsConnection(asyncio.Protocol):
         """Close immediately, and stop reporting events. Idempotent."""
         self._end()
         self._transport.abort()
-
-    def check_certificate(self, current: Tls) -> None:
-        """Lose the connection if the certificate at the other end is no longer valid."""
-        if (error := self.chain.why_invalid(current)) is not None:
-            self._lose(error)
 
     def has_certificate(self) -> bool:
         """Whether the other end has shown a certificate."""
@@ -221,11 +214,6 @@ class TlsConnection(asyncio.Protocol):
             self._lose(self._explain(error))
             return False
         self._flush()
-        try:
-            self.chain = chain_of_peer(self._tls, self._contexts)
-        except ValueError as error:
-            self._lose(f"its certificate cannot be read ({error})")
-            return False
         # TLS 1.3 does not define this binding (RFC 9266), so a later Python might give none.
         if not (handshake := self._tls.get_channel_binding("tls-unique")):
             self._lose("this Python cannot bind a proof to a connection: use another version")
@@ -240,7 +228,7 @@ class TlsConnection(asyncio.Protocol):
     def _name_ends(self, tls: ssl.SSLObject, handshake: bytes) -> tuple[bytes, bytes]:
         """Return the role, the certificate and the handshake of both ends.
 
-        Members can share a certificate, so the certificates alone do not name a connection.
+        A certificate is used for many connections, so the certificates alone do not name one.
         """
         own, other = (b"server", b"client") if self.is_server else (b"client", b"server")
         return (
@@ -256,18 +244,9 @@ class TlsConnection(asyncio.Protocol):
         reason = error.reason or str(error)
         if isinstance(error, ssl.SSLCertVerificationError):
             reason = error.verify_message
-            if "expired" in reason or "not yet valid" in reason:
-                return f"its {reason}, or the clock of this machine is wrong"
-        elif "CERTIFICATE_EXPIRED" in reason:
-            return (
-                "the certificate used here has expired, or the clock of the other machine is wrong"
-            )
-        if "CERTIFICATE_REQUIRED" in reason:
-            self.is_refused = True
-            return "it uses its own certificates, and requires one from the same authority"
         if "certificate" in reason.lower() or "UNKNOWN_CA" in reason:
             self.is_refused = True
-            return f"it has another cluster key, or a certificate from another authority ({reason})"
+            return f"it has another cluster key ({reason})"
         return f"TLS failed ({reason})"
 
     # --------------------------------------------------------------------------------------- frames

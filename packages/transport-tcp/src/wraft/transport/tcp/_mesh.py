@@ -101,7 +101,7 @@ class Mesh:
         self._timer: asyncio.TimerHandle | None = None
 
     def make_connection(self, *, server: bool) -> TlsConnection:
-        return TlsConnection(self, self._keyring.current(), server=server)
+        return TlsConnection(self, self._keyring.tls, server=server)
 
     @property
     def is_searching(self) -> bool:
@@ -154,9 +154,7 @@ class Mesh:
             self._next_round = now + self._settings.ping_interval
             self.table.tick(now)
             self.clients.tick(now)
-            tls = self._keyring.current()
             for connection, until in list(self._open.items()):
-                connection.check_certificate(tls)
                 if until <= now and not connection.settled.done():
                     connection.abort()
         self._fence.tick(now)
@@ -257,9 +255,6 @@ class Mesh:
             identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
         except NotAccepted as error:
             raise FrameError(str(error)) from error
-        # TLS has checked the usage for one direction only.
-        if identity.role != CLIENT and not connection.chain.is_for_members:
-            raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
         connection.throttle(None)
         connection.member = identity.member

@@ -14,7 +14,7 @@ from wraft.transport.tcp._addresses import (
     parse_address,
     parse_addresses,
 )
-from wraft.transport.tcp._certificates import Certificates, Keyring
+from wraft.transport.tcp._certificates import Keyring
 from wraft.transport.tcp._client import probe
 from wraft.transport.tcp._client_connection import Admit, ClientConnection, Served, admit_none
 from wraft.transport.tcp._listener import Listener, is_any
@@ -44,8 +44,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     :param join: addresses of other members. The list may include this member, so all can share one
         list. A host name may be unresolvable at first, and may have several IP addresses
     :param addresses: a file in which to persist the members' addresses across restarts
-    :param certificates: your own certificates; see `CertificateFiles`. By default, the member
-        issues its own, using an authority that all members derive from the cluster key
     :param on_event: called with each event; must not raise
     :raises ValueError: an address or the key is malformed.
     :raises TypeError: another argument has the wrong type.
@@ -59,14 +57,13 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         advertise: str | Sequence[str] = (),
         join: str | Sequence[str] = (),
         addresses: Path | None = None,
-        certificates: Certificates | None = None,
         on_event: Callable[[TcpEvent], None] | None = None,
         settings: ConnectionSettings | None = None,
     ) -> None:
         if settings is not None and not isinstance(settings, ConnectionSettings):
             raise TypeError(f"settings is {settings!r}, but must be a ConnectionSettings")
         self._settings = settings or ConnectionSettings()
-        self._keyring = Keyring(cluster_key, certificates)
+        self._keyring = Keyring(cluster_key)
         super().__init__(self._keyring.newest, on_event, self._settings.max_payload)
         self._listen = None if listen is None else parse_address(listen, listen=True)
         self._advertise = parse_addresses(advertise)

@@ -116,8 +116,6 @@ class AddressReport(msgspec.Struct, frozen=True, kw_only=True):
     """Why no member answered."""
     clock_ahead: float = 0.0
     """How many seconds its clock is ahead of this machine's."""
-    certificate_expires: float = 0.0
-    """When its certificate expires, as a Unix time."""
 
 
 # ------------------------------------------------------------------------ the functions of the user
