@@ -4,9 +4,6 @@ The source folder is the repository, so a link between two Markdown files works 
 an editor and in the site.
 """
 
-from pygments.lexers.special import TextLexer
-from sphinx.application import Sphinx
-
 project = "WRaft for Python"
 project_copyright = "the authors of WRaft, Apache License 2.0"
 
@@ -59,8 +56,3 @@ html_theme_options = {
     "dark_css_variables": {"color-brand-primary": "#7db2f7", "color-brand-content": "#7db2f7"},
 }
 pygments_dark_style = "github-dark"
-
-
-def setup(app: Sphinx) -> None:
-    """Let Sphinx show scenario scripts as plain text."""
-    app.add_lexer("script", TextLexer)

@@ -22,7 +22,14 @@ from wraft.web._tools.builder.wheels import Wheelhouse
 ROOT = Path(__file__).resolve().parent.parent
 CACHE = ROOT / "build" / "wraft-web"
 NEEDED = ("msgspec", "anyio")
-BUNDLED = ("packages/*/src", "tests", "tools", "pyproject.toml", "docs/**/*.md")
+BUNDLED = (
+    "packages/*/src",
+    "apps/visualization/src",
+    "tests",
+    "tools",
+    "pyproject.toml",
+    "docs/**/*.md",
+)
 """The files of a bundle: those that the tests of `wraft.core` need."""
 
 

@@ -19,7 +19,7 @@ def test_the_bundle_has_all_modules_and_documents(tmp_path: Path) -> None:
     repository = tmp_path / "repo"
     # This imports all modules, and runs the tests that read documents.
     selection = ["-k", "document and not test_documented", UNITS, KIT, SCENARIOS, AUTHENTICATION]
-    sources = map(str, repository.glob("packages/*/src"))
+    sources = map(str, repository.glob("*/*/src"))
     result = subprocess.run(
         [sys.executable, "-m", "pytest", *ARGUMENTS, *selection],
         cwd=repository,

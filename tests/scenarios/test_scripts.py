@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.testing.scripts import check
+from tests.scenarios.language import check
 
 SCRIPTS = sorted((Path(__file__).parent / "scripts").glob("*.txt"))
 

@@ -6,6 +6,7 @@ from math import inf
 
 import pytest
 
+from tests.scenarios.cluster import ScriptedCluster
 from tests.unit.core.support import Member, leadership_of
 from wraft.core import Config
 from wraft.core._consensus.effects import (
@@ -19,7 +20,6 @@ from wraft.core._consensus.effects import (
 )
 from wraft.core._wire.codec import encode_message
 from wraft.core._wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
-from wraft.testing.scripts._cluster import ScriptedCluster
 
 
 class Link:

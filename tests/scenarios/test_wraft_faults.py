@@ -7,6 +7,7 @@ from contextlib import AsyncExitStack
 
 import pytest
 
+from tests.scenarios.cluster import ScriptedCluster
 from wraft.core import Node, Role
 from wraft.core._consensus.effects import Received
 from wraft.core._journal.records import restore
@@ -19,7 +20,6 @@ from wraft.core.interfaces import Journal
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing._simulation.ledgers import Append, Ledger
-from wraft.testing.scripts._cluster import ScriptedCluster
 
 ID = "a" * 16
 

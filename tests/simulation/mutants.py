@@ -11,6 +11,7 @@ from typing import Any
 import anyio
 import pytest
 
+from tests.scenarios.language import check
 from tests.simulation.amnesia_bugs import AMNESIA_BUGS
 from tests.simulation.client_bugs import CLIENT_BUGS
 from tests.simulation.clone_bugs import CLONE_BUGS
@@ -28,7 +29,6 @@ from tests.simulation.thrifty_bugs import THRIFTY_BUGS
 from tests.simulation.timer_bugs import TIMER_BUGS
 from tests.simulation.version_bugs import VERSION_BUGS
 from wraft.testing import PROFILES, SimulationFailed, simulate
-from wraft.testing.scripts import check
 
 ALL_BUGS = (
     *ELECTION_BUGS,

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from tests.scenarios.language import check
 from tests.simulation.known_bugs import Bug, inserted, place_of, plain
 from tests.simulation.mutants import (
     ALL_BUGS,
@@ -20,7 +21,6 @@ from tests.simulation.mutants import (
     unit_test,
 )
 from wraft.testing import simulate
-from wraft.testing.scripts import check
 
 FEW_SEEDS = 30
 """How many histories run before the scripts."""

@@ -49,7 +49,7 @@ python.unpackArchive(await (await fetch("/bundle.zip")).arrayBuffer(), "zip", { 
 python.FS.chdir("/repo");
 python.runPython(`
 import glob, sys
-sys.path[:0] = ["/repo", *glob.glob("/repo/packages/*/src"), "/site"]
+sys.path[:0] = ["/repo", *glob.glob("/repo/*/*/src"), "/site"]
 `);
 postMessage(python.pyimport("tests.pyodide.inside").main(python.toPy(ARGUMENTS)));
 """

@@ -1,4 +1,4 @@
-"""The code, the script and the commands in ``docs/how_to/testing.md`` run."""
+"""The code and the commands in ``docs/how_to/testing.md`` run."""
 
 import re
 import subprocess
@@ -6,8 +6,6 @@ import sys
 from pathlib import Path
 
 import pytest
-
-from wraft.testing.scripts import run
 
 DOCUMENT = (Path(__file__).resolve().parents[3] / "docs/how_to/testing.md").read_text()
 
@@ -29,11 +27,6 @@ def test_the_code_runs(code: str, tmp_path: Path) -> None:
     assert result.returncode == 0, result.stderr
     if "Recorder" in code:
         assert "no place for bob: Get(key='x') -> '1'" in result.stdout
-
-
-def test_the_script_has_the_documented_results() -> None:
-    (script,) = blocks("script")
-    assert run(script) == script
 
 
 @pytest.mark.slow

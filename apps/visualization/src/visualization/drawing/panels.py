@@ -8,11 +8,11 @@ from visualization.controls import Controls
 from visualization.drawing.circle import SYMBOLS, belongs, circle
 from visualization.drawing.logs import logs
 from visualization.lessons.catalogue import LESSONS
+from visualization.simulation import notation
 from visualization.simulation.actions import Action, Kind
 from visualization.source import highlight, read_source
 from visualization.story.words import KINDS, describe, name
 from wraft.core import Role
-from wraft.testing.scripts import _notation as notation
 from wraft.web import html as h
 
 _FREE = (

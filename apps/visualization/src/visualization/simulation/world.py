@@ -1,6 +1,6 @@
 """Five members that run `wraft.core`'s algorithm, and all that happens to them.
 
-The members are those of `wraft.testing.scripts`: each carries out what its `Raft` returns.
+Each member carries out what its `Raft` returns.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 
 from visualization.simulation.actions import Action
+from visualization.simulation.member import ScriptedMember
 from visualization.simulation.network import Flight, Network
 from wraft.core import Config, NodeId, Role
 from wraft.core._consensus.configuration import Configuration, encode_configuration
@@ -20,7 +21,6 @@ from wraft.core._types import CONFIGURATION, Entry
 from wraft.core._wire.codec import decode_message, encode_message
 from wraft.core._wire.messages import ForwardedChange, MembersChange, Message
 from wraft.core._wire.records import Step, encode_record
-from wraft.testing.scripts._member import ScriptedMember
 
 MEMBERS: Final = ("1", "2", "3", "4", "5")
 

@@ -5,7 +5,6 @@
 - ``conformance``: test suites for your own ``Storage``, ``Transport`` and ``State``.
 - ``simulate``: runs one random history of a simulated cluster with faults, and checks the
   invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
-- ``scripts``: scenarios as text files, with the expected results.
 - ``linearizability``: checks histories of client operations.
 
 ``docs/how_to/testing.md`` describes them. This package may import all of ``wraft.core``.

@@ -1,4 +1,19 @@
-"""The script language, with one function per command, and its interpreter.
+"""Test scenarios as text: each command is followed by the changes that it caused.
+
+    # A crashed member does not block a write.
+    members a b c
+    campaign a
+      a leader, term 2, vote a, leader a, log 1 2, commit 0
+      ...
+    crash c
+      c is stopped
+    propose a x=1
+      write 1 at a
+
+Indented lines are results, and lines with ``#`` are comments. ``run`` returns a script with its
+results. ``check`` compares them with a file, or writes them to it.
+
+Time passes and messages are delivered only when a command says so; see ``COMMANDS``.
 
 Each command's docstring starts with an example. A command returns the lines to write below it.
 """
@@ -13,13 +28,14 @@ from typing import Any, Final, TypeAlias, get_args
 
 import msgspec
 
+from tests.scenarios import notation
+from tests.scenarios.cluster import ScriptedCluster
+from visualization.simulation import notation as wire
 from wraft.core import Config, NodeId
 from wraft.core._consensus.effects import Received
 from wraft.core._types import COMMAND, Entry, RequestId, Term
 from wraft.core._wire.messages import Message
 from wraft.core.errors import RaftError
-from wraft.testing.scripts import _notation as notation
-from wraft.testing.scripts._cluster import ScriptedCluster
 
 
 class ScriptContext:
@@ -84,7 +100,7 @@ class ScriptContext:
         if not self.cluster.is_running(member):
             return "is stopped", ""
         raft = self.cluster.raft(member)
-        return notation.member(raft), notation.configuration(raft.configuration)
+        return notation.member(raft), wire.configuration(raft.configuration)
 
     def changes(self) -> Iterator[str]:
         """Describe the members that have changed since the last command, and the new results."""
@@ -110,7 +126,7 @@ class ScriptContext:
             return None if reply is None else notation.reply(reply)
         answer = cluster.answer(member, request)
         if answer is not None:
-            return notation.answer(answer)
+            return wire.answer(answer)
         seen = cluster.seen(member, request)
         return None if seen is None else notation.seen(seen)
 
@@ -151,7 +167,7 @@ def _parse_seconds(text: str) -> float:
 
 
 def _describe_message(sender: NodeId, receiver: NodeId, message: Message) -> str:
-    return f"{sender}->{receiver} {notation.message(message)}"
+    return f"{sender}->{receiver} {wire.message(message)}"
 
 
 # Commands that set up the cluster. They must come before all others.
@@ -228,18 +244,14 @@ def read(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def change(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``change a voters a b c learners d expecting 3``: change the members; others are removed."""
+    """``change a voters a b c expecting 3``: change the members; others are removed."""
     found = re.fullmatch(
-        r"(\w+) voters((?: (?!learners|expecting)\w+)*)"
-        r"(?: learners((?: (?!expecting)\w+)+))?(?: expecting (\d+))?",
-        " ".join(arguments),
+        r"(\w+) voters((?: (?!expecting)\w+)*)(?: expecting (\d+))?", " ".join(arguments)
     )
     if found is None:
-        raise ValueError("write: change a voters a b c learners d expecting 3")
-    member, voters, learners, expected = found.groups(default="")
-    name = script.cluster.change(
-        member, voters.split(), learners.split(), expected_index=int(expected or 0)
-    )
+        raise ValueError("write: change a voters a b c expecting 3")
+    member, voters, expected = found.groups(default="")
+    name = script.cluster.change(member, voters.split(), expected_index=int(expected or 0))
     return (script.add_request(member, name, "change"),)
 
 
@@ -406,15 +418,15 @@ def restart(script: ScriptContext, arguments: Arguments) -> Lines:
 
 def lose_records(script: ScriptContext, arguments: Arguments) -> Lines:
     """``lose_records a 2``: make a stopped member lose its two newest records."""
-    member, *count = arguments
-    script.cluster.stopped_journal(member).lose_records(*map(int, count or ("0",)))
+    member, count = arguments
+    script.cluster.stopped_journal(member).lose_records(int(count))
     return ()
 
 
 def recover(script: ScriptContext, arguments: Arguments) -> Lines:
     """``recover c``: make a stopped member the only voter of a new generation."""
     (survivor,) = arguments
-    recovery = script.cluster.stopped_journal(survivor).recover()
+    recovery = script.cluster.recover(survivor)
     removed = " ".join(recovery.gone)
     return (f"{survivor} starts generation {recovery.generation}, removed {removed}",)
 
@@ -438,7 +450,7 @@ def entries(script: ScriptContext, arguments: Arguments) -> Lines:
     """``entries a``: the entries in its log."""
     (member,) = arguments
     log = script.cluster.raft(member).log
-    return [notation.entry(each) for each in log.slice(log.first_index, log.last_index + 1)]
+    return [wire.entry(each) for each in log.slice(log.first_index, log.last_index + 1)]
 
 
 def links(script: ScriptContext, arguments: Arguments) -> Lines:
@@ -456,7 +468,7 @@ def applied(script: ScriptContext, arguments: Arguments) -> Lines:
     """``applied``, ``applied a``: the commands that each member has applied since it started."""
     cluster = script.cluster
     return [
-        f"{member} {' '.join(map(notation.command, cluster.applied(member))) or 'nothing'}"
+        f"{member} {' '.join(map(wire.command, cluster.applied(member))) or 'nothing'}"
         for member in arguments or cluster.running
     ]
 
@@ -470,8 +482,8 @@ def progress(script: ScriptContext, arguments: Arguments) -> Lines:
 
 
 def timers(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``timers``, ``timers a``: when each member will next send a heartbeat or campaign."""
-    return [f"{member} {_timer(script, member)}" for member in arguments or script.cluster.running]
+    """``timers a b``: when each of these members will next send a heartbeat or campaign."""
+    return [f"{member} {_timer(script, member)}" for member in arguments]
 
 
 def _timer(script: ScriptContext, member: NodeId) -> str:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.testing.scripts import ScriptFailed, check, run
+from tests.scenarios.language import ScriptFailed, check, run
 
 SCRIPT = """\
 # An election.
@@ -92,7 +92,7 @@ inject a->b AppendEntries term=3 prev_log_index=1 prev_log_term=1 commit_index=2
 ELECTED = "members a b c\ncampaign a\nsettle\n"
 
 
-@pytest.mark.parametrize("command", ["recover c", "lose_records c"])
+@pytest.mark.parametrize("command", ["recover c", "lose_records c 1"])
 def test_only_the_journal_of_a_stopped_member_can_be_changed(command: str) -> None:
     with pytest.raises(ScriptFailed, match="member c is running: crash it first"):
         run(ELECTED + command)

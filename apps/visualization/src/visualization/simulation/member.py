@@ -1,7 +1,7 @@
 """A member of a scripted cluster, which does nothing but carry out the output of its ``Raft``.
 
 ``driver.Driver`` does the same for real members, adding encoding, sessions and a ``State``. Here
-the script decides when a write becomes durable.
+the caller decides when a write becomes durable. The scripts in tests/scenarios also use this class.
 """
 
 from collections import deque
@@ -11,7 +11,7 @@ from random import Random
 
 import msgspec
 
-from wraft.core import Config, NodeId
+from wraft.core import Config, MsgpackDecoder, NodeId
 from wraft.core._consensus.effects import (
     Applied,
     Checkpoint,
@@ -28,8 +28,6 @@ from wraft.core._journal import records
 from wraft.core._types import COMMAND, RequestId, WriteId
 from wraft.core._wire.messages import APPLIED, Answer, Message, OperationReply
 from wraft.core.interfaces import Journal
-from wraft.core.recovery import NewCluster
-from wraft.testing._offline_storage import OfflineStorage, recover
 
 
 class ScriptedMember:
@@ -83,7 +81,7 @@ class ScriptedMember:
 
     def step(self, now: float, *inputs: Input) -> None:
         """Take a step, and any further steps that it triggers within this member."""
-        assert self.raft is not None
+        assert self.raft is not None  # noqa: S101  (the member is running)
         batches: deque[tuple[Input, ...]] = deque([inputs])
         while batches:
             output = self.raft.step(now, batches.popleft())
@@ -108,7 +106,7 @@ class ScriptedMember:
 
     def take_snapshot(self, now: float) -> None:
         """Take a snapshot of the applied commands."""
-        assert self.raft is not None
+        assert self.raft is not None  # noqa: S101  (the member is running)
         data = msgspec.msgpack.encode(self.applied)
         self.step(now, SnapshotTaken(self.raft.applied_index, data))
 
@@ -136,7 +134,7 @@ class ScriptedMember:
         """Apply the entries. Returns the answers for proposals of other members."""
         remote = []
         if output.install is not None:
-            self.applied = msgspec.msgpack.decode(output.install.data, type=list[bytes])
+            self.applied = MsgpackDecoder(list[bytes]).decode(output.install.data)
         self.answers.update((answer.request, answer) for answer in output.answers)
         self.replies.update((reply.name, reply) for reply in output.replies)
         for entry in output.apply:
@@ -182,19 +180,10 @@ class ScriptedJournal:
 
     def restore(self) -> Restored:
         """Read the journal, as a member does when it starts."""
-        return records.restore(self._load(), self.node_id)
+        return records.restore(self.load(), self.node_id)
 
-    def recover(self) -> NewCluster:
-        """Make the stopped member the only voter of a new generation.
-
-        :raises OperationRefused: the journal has nothing to recover
-        """
-        storage = OfflineStorage(
-            self._load, lambda record: self.append(record, sync=True), self.records.pop
-        )
-        return recover(storage, self.node_id)
-
-    def _load(self) -> Journal:
+    def load(self) -> Journal:
+        """Return what a storage would load."""
         return Journal(
             tuple(self.records),
             self._checkpoint,

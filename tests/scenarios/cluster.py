@@ -17,6 +17,7 @@ from math import inf
 
 from msgspec.structs import replace
 
+from visualization.simulation.member import ScriptedJournal, ScriptedMember
 from wraft.core import Config, NodeId, Role
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.effects import (
@@ -41,7 +42,8 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.core._wire.records import Step, encode_record
-from wraft.testing.scripts._member import ScriptedJournal, ScriptedMember
+from wraft.core.recovery import NewCluster
+from wraft.testing._offline_storage import OfflineStorage, recover
 
 _MAX_ROUNDS = 100_000
 """The number of message rounds after which the members are assumed to be in an infinite loop."""
@@ -186,46 +188,30 @@ class ScriptedCluster:
         self.step(member, ReadRequested(self._requests))
         return self._requests
 
-    def change(
-        self,
-        member: NodeId,
-        voters: Iterable[NodeId],
-        learners: Iterable[NodeId] = (),
-        *,
-        expected_index: Index = 0,
-    ) -> str:
-        """Request these voters and learners, and the removal of all others; see ``reply``."""
+    def change(self, member: NodeId, voters: Iterable[NodeId], *, expected_index: Index) -> str:
+        """Request these voters, and the removal of all others; see ``reply``."""
         now = self.raft(member).configuration
-        voters, learners = set(voters), set(learners)
+        voters = set(voters)
         change = MembersChange(
             add=tuple(sorted(voters - set(now.voters))),
-            demote=tuple(sorted(learners & set(now.voters))),
-            learn=tuple(sorted(learners - now.members)),
-            remove=tuple(sorted(now.members - voters - learners)),
+            remove=tuple(sorted(now.members - voters)),
         )
-        return self.request_change(member, change, expected_index=expected_index)
-
-    def request_change(
-        self, member: NodeId, change: MembersChange, name: str = "", *, expected_index: Index = 0
-    ) -> str:
-        """Request a change, or repeat the one with this ``name``; see ``reply``."""
-        expected = self.raft(member).configuration.change
-        name, attempt = self._name(name)
+        name, attempt = self._name()
         self.step(
             member,
-            OperationRequested(ForwardedChange(name, attempt, change, expected, expected_index)),
+            OperationRequested(ForwardedChange(name, attempt, change, now.change, expected_index)),
         )
         return name
 
     def transfer(self, member: NodeId, to: NodeId | None = None) -> str:
         """Request a leadership transfer; see ``reply`` and ``leaders``."""
-        name, attempt = self._name("")
+        name, attempt = self._name()
         self.step(member, OperationRequested(TransferRequest(name, attempt, to)))
         return name
 
-    def _name(self, name: str) -> tuple[str, int]:
+    def _name(self) -> tuple[str, int]:
         self._requests += 1
-        return name or f"operation {self._requests}", self._requests
+        return f"operation {self._requests}", self._requests
 
     def step(self, member: NodeId, *inputs: Input) -> None:
         """Step a member with the given inputs. Without inputs, it only observes the time.
@@ -358,6 +344,17 @@ class ScriptedCluster:
         if self.is_running(member):
             raise ValueError(f"member {member} is running: crash it first")
         return self.journal(member)
+
+    def recover(self, member: NodeId) -> NewCluster:
+        """Make a stopped member the only voter of a new generation.
+
+        :raises OperationRefused: its journal has nothing to recover
+        """
+        journal = self.stopped_journal(member)
+        storage = OfflineStorage(
+            journal.load, lambda record: journal.append(record, sync=True), journal.records.pop
+        )
+        return recover(storage, member)
 
 
 def _entry(index: Index, term: Term, configuration: Configuration) -> Entry:
