@@ -149,5 +149,3 @@ def test_the_index_of_keys_follows_changes_and_snapshots() -> None:
     restored.restore(state.snapshot())
     for store in (state.store, restored.store):
         assert [entry.key for entry in store.scan("b/")] == ["b/1", "b/3"]
-        assert [entry.key for entry in store.scan("b", after="b/1")] == ["b/3"]
-        assert [entry.key for entry in store.scan("c", after="a")] == ["c"]

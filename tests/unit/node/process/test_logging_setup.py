@@ -1,6 +1,5 @@
 """The log has one line for each record, as text or as JSON."""
 
-import io
 import json
 import logging
 from collections.abc import Iterator
@@ -19,9 +18,10 @@ def restore_root_logger() -> Iterator[None]:
     root.setLevel(level)
 
 
-def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
-    stream = io.StringIO()
-    log.configure("info", as_json=True, stream=stream)
+def test_a_json_line_has_the_fields_and_the_exception_of_the_record(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    log.configure("info", as_json=True)
     logger = logging.getLogger("wraft.node")
     logger.info("one\ntwo %s", 3, extra={"fields": {"event": "Thing", "number": 4}})
     logger.debug("not logged")
@@ -29,7 +29,7 @@ def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
         1 / 0  # noqa: B018  raises
     except ZeroDivisionError:
         logger.exception("failed")
-    first, second = map(json.loads, stream.getvalue().splitlines())
+    first, second = map(json.loads, capsys.readouterr().err.splitlines())
     assert first.pop("time").endswith("+00:00")
     assert first == {
         "level": "info",
@@ -41,20 +41,18 @@ def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
     assert "ZeroDivisionError" in second["exception"]
 
 
-def test_no_text_passes_for_a_record_of_its_own() -> None:
-    stream = io.StringIO()
-    log.configure("info", as_json=False, stream=stream)
+def test_no_text_passes_for_a_record_of_its_own(capsys: pytest.CaptureFixture[str]) -> None:
+    log.configure("info", as_json=False)
     forged = "2030-01-01 12:00:00,000 INFO    audit: entry 9, by 'ann' through a: removed b"
     logging.getLogger("wraft.node").info("learners x%s", f"\n{forged}\r{forged}\x1b[2K\u2028")
-    _, second = stream.getvalue().splitlines()
+    _, second = capsys.readouterr().err.splitlines()
     assert second.startswith(" ")
     assert second.isprintable()
 
 
-def test_libraries_log_only_warnings() -> None:
-    stream = io.StringIO()
-    log.configure("debug", as_json=False, stream=stream)
+def test_libraries_log_only_warnings(capsys: pytest.CaptureFixture[str]) -> None:
+    log.configure("debug", as_json=False)
     logging.getLogger("aioice.ice").info("not logged")
     logging.getLogger("filelock").debug("not logged")
     logging.getLogger("aiortc").warning("logged")
-    assert [line.split()[-1] for line in stream.getvalue().splitlines()] == ["logged"]
+    assert [line.split()[-1] for line in capsys.readouterr().err.splitlines()] == ["logged"]

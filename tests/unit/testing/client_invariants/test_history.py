@@ -32,7 +32,7 @@ def test_the_history_is_linearizable_at_the_end() -> None:
     read(history, 0)
     with pytest.raises(InvariantViolated, match="linearizability"):
         history.end()
-    assert history.linearizability.violated
+    assert str(history.linearizability.verdict).startswith("not linearizable")
 
 
 def test_a_new_generation_starts_with_the_survivors_commands() -> None:

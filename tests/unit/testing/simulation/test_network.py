@@ -1,3 +1,5 @@
+from math import inf
+
 from wraft.testing import Profile
 from wraft.testing._simulation.network import Network
 from wraft.testing._simulation.schedule import RandomEvents, Schedule
@@ -23,7 +25,7 @@ class Fixture:
         self.run()
 
     def run(self) -> None:
-        while len(self.schedule):
+        while self.schedule.next_time < inf:
             self.schedule.run_next()
 
     def send(self, count: int) -> list[int]:

@@ -7,7 +7,6 @@ python -m wraft.testing campaign [--seeds N] [--steps N] [--profile NAME] [--job
 import logging
 import sys
 from collections.abc import Sequence
-from os import cpu_count
 from typing import Any
 
 import click
@@ -66,7 +65,7 @@ def replay(
 @click.command()
 @click.option("--seeds", type=_POSITIVE, default=_DEFAULTS.seeds, help="number of histories")
 @click.option("--first", default=_DEFAULTS.first, help="first seed")
-@click.option("--jobs", type=_POSITIVE, default=cpu_count() or 1, help="number of processes")
+@click.option("--jobs", type=_POSITIVE, default=_DEFAULTS.jobs, help="number of processes")
 @_steps_option
 @_profile_option
 def run_campaign(**order: Any) -> None:

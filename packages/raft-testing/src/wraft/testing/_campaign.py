@@ -40,8 +40,8 @@ class Order(Struct, frozen=True, kw_only=True):
     steps: int = STEPS
     profile: str | None = None
     """If None, each seed uses its default profile."""
-    jobs: int = 0
-    """The number of processes, or 0 for one per core."""
+    jobs: int = cpu_count() or 1
+    """The number of processes."""
 
 
 class Result(Struct):
@@ -69,12 +69,11 @@ def run(order: Order, report: Callable[[str], None]) -> Result:
 
     Then reduce the failure with the lowest seed, and report it with the command that repeats it.
     """
-    jobs = order.jobs or cpu_count() or 1
-    report(f"{order.seeds} histories of {order.profile or 'all profiles'}, {jobs} processes")
+    report(f"{order.seeds} histories of {order.profile or 'all profiles'}, {order.jobs} processes")
     total = Result()
     start = last_report = monotonic()
     try:
-        for result in _results(order, jobs):
+        for result in _results(order):
             total.add(result)
             now = monotonic()
             if now - last_report >= REPORT_INTERVAL:
@@ -120,14 +119,14 @@ def _profile(order: Order, seed: int) -> Profile:
     return PROFILES[order.profile] if order.profile else profile_of(seed)
 
 
-def _results(order: Order, jobs: int) -> Iterator[Result]:
+def _results(order: Order) -> Iterator[Result]:
     """Yield results as they complete. Few tasks are queued at a time, to allow stopping early."""
     starts = iter(range(order.first, order.first + order.seeds, CHUNK))
-    with ProcessPoolExecutor(jobs) as pool:
+    with ProcessPoolExecutor(order.jobs) as pool:
         pending: set[Future[Result]] = set()
         try:
             while True:
-                for start in islice(starts, 2 * jobs - len(pending)):
+                for start in islice(starts, 2 * order.jobs - len(pending)):
                     stop = min(start + CHUNK, order.first + order.seeds)
                     pending.add(pool.submit(run_seeds, order, range(start, stop)))
                 if not pending:
@@ -174,7 +173,7 @@ def run_seeds(order: Order, seeds: Sequence[int]) -> Result:
 Item = TypeVar("Item")
 
 ATTEMPTS = 600
-"""The default maximum number of histories to run."""
+"""The maximum number of histories to run for one failure."""
 
 _DETAILS = ("step", "send", "peers")
 """Events in a trace that describe the reactions of the members."""
@@ -205,9 +204,9 @@ class Shrunk(Struct, frozen=True):
         )
 
 
-def shrink(failure: SimulationFailed, *, attempts: int = ATTEMPTS) -> Shrunk:
-    """Reduce a failure. Run at most ``attempts`` histories for it."""
-    search = _Search(failure, attempts)
+def shrink(failure: SimulationFailed) -> Shrunk:
+    """Reduce a failure. Run at most ``ATTEMPTS`` histories for it."""
+    search = _Search(failure)
     only = minimize(search.by_kind(), search.fails)
     search.shorten(only)
     failure = search.best
@@ -273,10 +272,9 @@ def _leave_out(
 class _Search:
     """Runs histories of one seed, and keeps the smallest failure."""
 
-    def __init__(self, failure: SimulationFailed, limit: int) -> None:
+    def __init__(self, failure: SimulationFailed) -> None:
         self.best = failure
         self.attempts = 0
-        self._limit = limit
         self._invariant = failure.invariant
         self._names = list(failure.world.cluster.events.occurred)
         self.before = len(self._names)
@@ -303,7 +301,7 @@ class _Search:
         failure.steps = min(failure.steps, failure.world.cluster.steps)
 
     def _try(self, only: Sequence[str], steps: int) -> bool:
-        if self.attempts == self._limit:
+        if self.attempts == ATTEMPTS:
             return False
         self.attempts += 1
         failure = self.best

@@ -68,14 +68,10 @@ class Store(Struct, dict=True):
         self._history_by_key: SortedList[tuple[str, int]] = SortedList()
         """Keys with their positions in the history, as far as `events` has needed them."""
 
-    def scan(self, prefix: str, after: str | None = None) -> Iterator[Entry]:
-        """Yield the entries with this prefix, in order. Do not modify the store meanwhile.
-
-        :param after: yield only keys that sort after this one
-        """
+    def scan(self, prefix: str) -> Iterator[Entry]:
+        """Yield the entries with this prefix, in order. Do not modify the store meanwhile."""
         entries = self.entries
-        first = prefix if after is None else max(prefix, after + "\0")
-        for key in self._keys.irange(first):
+        for key in self._keys.irange(prefix):
             if not key.startswith(prefix):
                 return
             yield entries[key]

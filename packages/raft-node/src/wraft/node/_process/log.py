@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import logging
-import sys
 from datetime import UTC, datetime
-from typing import Any, Final, TextIO
+from typing import Any, Final
 
 import msgspec
 
@@ -50,13 +49,12 @@ class JsonFormatter(logging.Formatter):
         return msgspec.json.encode(fields).decode()
 
 
-def configure(level: str, *, as_json: bool, stream: TextIO | None = None) -> None:
+def configure(level: str, *, as_json: bool) -> None:
     """Replace the handlers of the root logger.
 
     :param level: a level's name, in any case
-    :param stream: standard error by default
     """
-    handler = logging.StreamHandler(stream or sys.stderr)
+    handler = logging.StreamHandler()
     handler.setFormatter(JsonFormatter() if as_json else TextFormatter())
     handler.addFilter(OpenFileReports())
     logging.basicConfig(level=level.upper(), handlers=[handler], force=True)

@@ -194,17 +194,13 @@ class Linearizability(Invariant):
         """Whether the search took too long."""
         return self.verdict is not None and self.verdict.result is Result.GAVE_UP
 
-    @property
-    def violated(self) -> bool:
-        return self.verdict is not None and self.verdict.result is Result.NOT_LINEARIZABLE
-
     def check(self) -> None:
         """Check the complete history.
 
         :raises InvariantViolated: it is not linearizable
         """
         self.verdict = check(CounterModel(self._length), self._recorder.operations, limit=_LIMIT)
-        if self.violated:
+        if self.verdict.result is Result.NOT_LINEARIZABLE:
             raise self.fail(str(self.verdict))
 
 

@@ -27,9 +27,6 @@ class Schedule:
         self._count = 0
         self._events: list[tuple[float, int, Callable[..., None], tuple[Any, ...]]] = []
 
-    def __len__(self) -> int:
-        return len(self._events)
-
     @property
     def next_time(self) -> float:
         """The time of the next event; ``inf`` if there is none."""

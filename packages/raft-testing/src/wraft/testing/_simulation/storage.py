@@ -32,8 +32,6 @@ class SimulatedStorage:
     """One member's journal across all its restarts, with the write methods of a ``Storage``.
 
     :param rng: decides what survives a crash
-    :param delay: returns the seconds until a record is durable. If None, records are durable before
-        ``append`` returns, as in localStorage
     """
 
     def __init__(
@@ -42,13 +40,14 @@ class SimulatedStorage:
         schedule: Schedule,
         rng: Random,
         *,
-        delay: Callable[[], float] | None = None,
         may_tear: bool = False,
     ) -> None:
         self.records: list[bytes] = []
         self.durable = Durable(node_id)
         """The state that ``records`` describe."""
-        self.delay = delay
+        self.delay: Callable[[], float] | None = None
+        """Returns the seconds until a record is durable. If None, records are durable before
+        ``append`` returns, as in localStorage."""
         self.may_tear = may_tear
         self.lossy = False
         """A crash can lose the newest durable records, but no synced record."""

@@ -8,7 +8,6 @@ from wraft.core import PROCESS, Role
 from wraft.core._checks import check_names, check_number, check_type
 from wraft.core.interfaces import TimedState
 from wraft.testing._invariants.base import InvariantViolated
-from wraft.testing._invariants.clients import Linearizability
 from wraft.testing._simulation.actors.clients import QueueWriters, Readers, Writers
 from wraft.testing._simulation.actors.data_loss import (
     Clones,
@@ -205,12 +204,6 @@ class SimulatedWorld:
         counts["lost writes"] = sum(member.storage.lost_writes for member in members)
         counts["members with expired sessions"] = sum(member.expired_sessions for member in members)
         return counts
-
-    @property
-    def linearizability(self) -> Linearizability:
-        """The check of the first non-linearizable generation, or else of the newest one."""
-        histories = [history.linearizability for history in self.cluster.histories]
-        return next((each for each in histories if each.violated), histories[-1])
 
 
 def has_converged(cluster: SimulatedCluster) -> bool:
