@@ -9,6 +9,8 @@ import msgspec
 import pytest
 
 from tests.compatibility.kept import FILES, kept
+from tests.fakes.indexeddb import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
+from tests.fakes.localstorage import FakeArea
 from tests.headless.processes import wraft
 from wraft.core import Config, Node, Storage
 from wraft.core._journal.records import restore
@@ -16,8 +18,6 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Member
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.sqlite import SqliteStorage
 from wraft.testing.conformance._waiting import until
 from wraft.web._shell.storage.cluster_store import ClusterStore, stored_clusters

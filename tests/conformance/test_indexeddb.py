@@ -3,10 +3,10 @@
 ``tests/browser/storage`` runs the suite in real browsers.
 """
 
+from tests.fakes.indexeddb import QUOTA, FakeIndexedDb, fake_browser
 from wraft.core import StorageError
 from wraft.core.interfaces import Storage
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name
-from wraft.storage.indexeddb.fake import QUOTA, FakeIndexedDb, fake_browser
 from wraft.testing.conformance import StorageConformance
 
 NAME = journal_name("todo", "0123456789abcdef", "00000000000000aa")

@@ -1,11 +1,11 @@
 """LocalStorage passes the suite for lossy storages."""
 
 from tests.conformance.outcomes import failure
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from wraft.core.interfaces import Storage
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import QUOTA, LocalStorage, journal_prefix
 from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance import LossyStorageConformance, StorageConformance
 
 NAMES = ("todo", "0123456789abcdef", "00000000000000aa")

@@ -116,7 +116,7 @@ asyncio.run(main())
     "wraft-storage-indexeddb": """
 import asyncio
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 
 async def main():
     browser = fake_browser(FakeIndexedDb())
@@ -133,9 +133,9 @@ asyncio.run(main())
 """,
     "wraft-storage-localstorage": """
 import asyncio
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import LocalStorage
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.localstorage import FakeArea
 
 async def main():
     area, browser = FakeArea(), fake_browser(FakeIndexedDb())
@@ -160,7 +160,8 @@ assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 @pytest.mark.nightly
 @pytest.mark.parametrize("packages", PROGRAMS)
 def test_a_package_works_alone(packages: str, install: Install) -> None:
-    install(*packages.split()).python(PROGRAMS[packages])
+    find_fakes = f"import sys; sys.path.append({str(ROOT)!r})\n"
+    install(*packages.split()).python(find_fakes + PROGRAMS[packages])
 
 
 @pytest.mark.nightly

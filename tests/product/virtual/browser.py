@@ -15,15 +15,15 @@ from typing import Any, cast
 
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from tests.product.versions import Version
 from tests.product.virtual import network
 from tests.product.virtual.processes import CURRENT, Machine, Process
 from tests.product.world import Connectivity, Element
 from wraft.core.errors import StorageInUse
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import MemberLock
-from wraft.storage.localstorage.fake import FakeArea
 
 _LOAD_TIME = 0.3  # seconds
 _FOOT = ("messages", "old-version", "bar")

@@ -12,11 +12,11 @@ from bench.load.runner import Runner
 from bench.measurement.result import Result
 from bench.plan import Plan
 from bench.state import BenchState
+from tests.fakes.localstorage import FakeArea
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
 from wraft.core import Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.web._shell.identity import Identity
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.window_member import WindowMember

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
 
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.localstorage import FakeArea
 from wraft.web._shell.document import Document
 from wraft.web._shell.page.settings import Settings
 from wraft.web._view.rendering import call_handler

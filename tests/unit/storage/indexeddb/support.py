@@ -3,9 +3,9 @@
 import asyncio
 from collections.abc import Callable
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
 from wraft.core import Journal
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
 from wraft.testing.conformance._waiting import turns
 
 APP = "todo"

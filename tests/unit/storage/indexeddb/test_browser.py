@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from tests.fakes.indexeddb import FakeJsError
 from wraft.core import StorageError
 from wraft.core.errors import StorageFailed, StorageFull, UnsupportedVersion
 from wraft.storage.indexeddb import call_each, storage_error, this_browser
-from wraft.storage.indexeddb.fake import FakeJsError
 
 
 class Page(ModuleType):

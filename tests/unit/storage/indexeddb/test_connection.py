@@ -2,10 +2,10 @@ import asyncio
 
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakePage, FakeRequest
 from tests.unit.storage.indexeddb.support import NAME, settled, until_open
 from wraft.core import StorageError
 from wraft.storage.indexeddb._connection import DatabaseConnection, open_connection
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeRequest
 
 
 async def connected(

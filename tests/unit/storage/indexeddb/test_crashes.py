@@ -8,11 +8,11 @@ from random import Random
 
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, fake_browser
 from tests.unit.recorded_writes import RecordedWrites
 from tests.unit.storage.indexeddb.support import NAME, settled
 from wraft.core import Journal
 from wraft.storage.indexeddb import IndexedDbStorage
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, fake_browser
 
 HISTORIES = 200
 

@@ -1,8 +1,8 @@
 from msgspec.structs import replace
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage, FakePromise
 from tests.unit.storage.indexeddb.support import settled
 from wraft.storage.indexeddb._storage import ASK_EVERY, FreeSpace
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakePromise
 
 
 class Counting(FakeIndexedDb):

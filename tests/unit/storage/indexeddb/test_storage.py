@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage
 from tests.unit.storage.indexeddb.support import (
     NAME,
     Page,
@@ -18,7 +19,6 @@ from wraft.core import StorageError
 from wraft.core.errors import StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import IndexedDbStorage
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
 
 LARGE = bytes(100_000)
 

@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage, FakeUint8Array
 from tests.unit.storage.indexeddb.support import (
     NAME,
     OTHER_MEMBER,
@@ -16,7 +17,6 @@ from wraft.core.errors import JournalDamaged, StorageFailed, UnsupportedVersion,
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb._connection import PAGE
 from wraft.storage.indexeddb._journal import Records, encode_block
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeUint8Array
 
 
 async def test_a_journal_of_several_pages_loads() -> None:

@@ -6,6 +6,7 @@ from operator import contains
 
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakeRequest
 from tests.unit.storage.indexeddb.support import (
     NAME,
     Page,
@@ -17,7 +18,6 @@ from tests.unit.storage.indexeddb.support import (
 from tests.unit.storage.refusals import is_refusal
 from tests.waiting import eventually
 from wraft.core import StorageError
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakeRequest
 
 
 async def test_the_second_window_that_writes_fails() -> None:

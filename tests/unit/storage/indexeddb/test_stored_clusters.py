@@ -4,6 +4,7 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage, StoredDatabase
 from tests.unit.storage.indexeddb.support import (
     APP,
     CLUSTER,
@@ -19,7 +20,6 @@ from wraft.core import InvalidConfig, StorageError
 from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb import SYNCED, clear, clusters, find_member, journal_name, usage
 from wraft.storage.indexeddb._journal import FORMAT, HEAD
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, StoredDatabase
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
 

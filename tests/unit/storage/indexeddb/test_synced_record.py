@@ -1,17 +1,17 @@
 import pytest
 
-from tests.unit.storage.indexeddb.support import SYNCED_NAME, Answers, settled
-from wraft.core import StorageError
-from wraft.core.errors import JournalDamaged, StorageFull
-from wraft.storage.indexeddb import SyncedData, SyncedRecordStore
-from wraft.storage.indexeddb._journal import Checkpoint, Records, encode_block
-from wraft.storage.indexeddb.fake import (
+from tests.fakes.indexeddb import (
     FakeIndexedDb,
     FakeJsError,
     FakePage,
     FakeUint8Array,
     fake_browser,
 )
+from tests.unit.storage.indexeddb.support import SYNCED_NAME, Answers, settled
+from wraft.core import StorageError
+from wraft.core.errors import JournalDamaged, StorageFull
+from wraft.storage.indexeddb import SyncedData, SyncedRecordStore
+from wraft.storage.indexeddb._journal import Checkpoint, Records, encode_block
 
 
 async def loaded(databases: FakeIndexedDb) -> SyncedData:

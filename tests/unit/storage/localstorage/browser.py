@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from tests.fakes.indexeddb import FakeIndexedDb, FakePage
+from tests.fakes.localstorage import FakeArea
 from wraft.core import StorageError
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage import LocalStorage
-from wraft.storage.localstorage.fake import FakeArea
 
 NAMES = ("todo", "0123456789abcdef", "00000000000000aa")
 

@@ -3,11 +3,11 @@
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
-from wraft.storage.indexeddb.fake import FakeJsError
+from tests.fakes.indexeddb import FakeJsError
+from tests.fakes.localstorage import FakeArea
 from wraft.storage.localstorage import journal_prefix
 from wraft.storage.localstorage._journal import LocalJournal
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
-from wraft.storage.localstorage.fake import FakeArea
 
 T = TypeVar("T")
 

@@ -11,10 +11,10 @@ from random import Random
 
 import pytest
 
+from tests.fakes.indexeddb import FakeJsError
 from tests.unit.recorded_writes import RecordedWrites, Write
 from tests.unit.storage.localstorage.browser import FakeBrowser
 from wraft.core import Journal
-from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import QUOTA, LocalStorage
 
 HISTORIES, PARTS = 200, 4

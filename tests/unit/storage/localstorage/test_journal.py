@@ -1,9 +1,9 @@
 import pytest
 
+from tests.fakes.localstorage import FakeArea, Missing
 from tests.unit.storage.localstorage.support import PREFIX
 from wraft.core.errors import JournalDamaged
 from wraft.storage.localstorage._journal import encode_checkpoint, pack, read_journal
-from wraft.storage.localstorage.fake import FakeArea, Missing
 
 R1, R2, R3, R4 = (f"r{number:012d}" for number in range(1, 5))
 

@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
+from tests.fakes.indexeddb import FakeJsError
+from tests.fakes.localstorage import Missing
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_MEMBER, PREFIX
 from wraft.core import StorageError
 from wraft.core.errors import StorageInUse
-from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import lock_member
-from wraft.storage.localstorage.fake import Missing
 
 
 class Proxy:

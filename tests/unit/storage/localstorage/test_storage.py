@@ -7,6 +7,8 @@ from typing import Any
 
 import pytest
 
+from tests.fakes.indexeddb import FakeJsError
+from tests.fakes.localstorage import FakeArea, Missing
 from tests.unit.storage.localstorage.support import (
     PREFIX,
     append,
@@ -19,11 +21,9 @@ from tests.unit.storage.localstorage.support import (
 from tests.unit.storage.refusals import is_refusal
 from wraft.core import StorageError
 from wraft.core.errors import JournalDamaged, StorageFailed, StorageFull
-from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import local_area
 from wraft.storage.localstorage._journal import OWNER
 from wraft.storage.localstorage._unsynced import Records, UnsyncedJournal, records_of
-from wraft.storage.localstorage.fake import FakeArea, Missing
 
 FIRST = f"{PREFIX}r000000000001"
 

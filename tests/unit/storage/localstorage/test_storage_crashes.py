@@ -13,6 +13,7 @@ from hypothesis.stateful import (
     rule,
 )
 
+from tests.fakes.localstorage import FakeArea
 from tests.unit.storage.localstorage.support import (
     APP,
     CLUSTER,
@@ -26,7 +27,6 @@ from tests.unit.storage.localstorage.support import (
 from wraft.core.errors import JournalDamaged, StorageFull
 from wraft.storage.localstorage import clear, clusters
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
-from wraft.storage.localstorage.fake import FakeArea
 
 FOREIGN = {"theme": "dark", "raft/todo2/x": "1", f"raft/todo/{CLUSTER}0/y": "2"}
 Contents = tuple[bytes | None, tuple[bytes, ...]]

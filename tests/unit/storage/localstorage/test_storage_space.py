@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.fakes.localstorage import FakeArea
 from tests.unit.storage.localstorage.support import (
     APP,
     MEMBER,
@@ -17,7 +18,6 @@ from wraft.core.errors import JournalDamaged, StorageFull
 from wraft.storage.localstorage import QUOTA, journal_prefix
 from wraft.storage.localstorage._journal import is_packed
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
-from wraft.storage.localstorage.fake import FakeArea
 
 
 def full(records: int = 40, size: int = 100) -> tuple[FakeArea, UnsyncedJournal]:

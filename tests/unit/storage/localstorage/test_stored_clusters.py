@@ -1,5 +1,7 @@
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea, Missing
 from tests.unit.storage.localstorage.support import (
     APP,
     CLUSTER,
@@ -15,7 +17,6 @@ from tests.unit.storage.localstorage.support import (
 from tests.unit.storage.refusals import is_refusal
 from wraft.core import InvalidConfig
 from wraft.core.errors import JournalDamaged
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage import (
     QUOTA,
     clear,
@@ -25,7 +26,6 @@ from wraft.storage.localstorage import (
     journal_prefix,
 )
 from wraft.storage.localstorage._stored_clusters import remove_orphans
-from wraft.storage.localstorage.fake import FakeArea, Missing
 
 FOREIGN = {
     "theme": "dark",

@@ -7,9 +7,9 @@ from unittest.mock import ANY, Mock
 
 import pytest
 
+from tests.fakes.localstorage import FakeArea
 from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.web._shell.identity import Identity, Profile, initials
 from wraft.web._shell.presence import People, PeopleBar
 from wraft.web._shell.storage.cluster_store import ClusterStore

@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.localstorage import FakeArea
 from wraft.web._shell.identity import (
     COLOURS,
     Profile,

@@ -10,12 +10,12 @@ from typing import Any
 
 import msgspec
 
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from tests.unit.web.fake_page import FakePage
 from tests.waiting import eventually
 from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.transport.common import Durability, Kind, PeerStats, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 from wraft.web._shell.identity import make_owner

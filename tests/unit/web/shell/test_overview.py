@@ -9,10 +9,10 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 from msgspec.structs import replace
 
+from tests.fakes.indexeddb import fake_browser
 from tests.unit.web.shell.browser import Browser
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import StorageInUse
-from wraft.storage.indexeddb.fake import fake_browser
 from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
 from wraft.web._shell import overview

@@ -10,6 +10,8 @@ from unittest.mock import Mock
 import msgspec
 import pytest
 
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Config, Context, Node, command
 from wraft.core._state_machine.timeline import Contents, Timeline
@@ -17,8 +19,6 @@ from wraft.core.errors import CommandFailed, RaftError, Stopped, TooLarge
 from wraft.core.events import Event, RoleChanged
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
-from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance._waiting import until
 from wraft.web import App
 from wraft.web import html as h

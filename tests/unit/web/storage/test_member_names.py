@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from wraft.web._shell.storage.cluster_store import (
     MAX_NAMES,
     ClusterStore,

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.indexeddb import FakeIndexedDb, FakePage
+from tests.fakes.localstorage import FakeArea
 from wraft.testing.conformance._waiting import turns
 from wraft.transport.common import Durability, cluster_name, new_key
 from wraft.web._shell.storage.cluster_store import (

@@ -1,7 +1,7 @@
 """Changes that wait are kept in local storage, or in the tab's storage if that is full."""
 
-from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
-from wraft.storage.localstorage.fake import FakeArea
+from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
+from tests.fakes.localstorage import FakeArea
 from wraft.web._shell.storage.cluster_store import ClusterStore, PendingChangeStore, delete_cluster
 
 KEY = "0123456789abcdef" * 2

@@ -10,7 +10,7 @@ from wraft.core.errors import JournalDamaged, StorageFailed, StorageFull, Unsupp
 
 
 class Browser(Struct, frozen=True):
-    """A page's JavaScript objects, as exposed by Pyodide. Tests use `fake.fake_browser`."""
+    """A page's JavaScript objects, as exposed by Pyodide. Tests replace them with fakes."""
 
     indexed_db: Any
     """The `IDBFactory`."""

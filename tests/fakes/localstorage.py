@@ -1,10 +1,8 @@
 """An in-memory localStorage for tests, with a quota and injectable failures."""
 
-# ruff: noqa: N802  (the names are JavaScript's)
-
 from collections.abc import Callable
 
-from wraft.storage.indexeddb.fake import FakeJsError
+from tests.fakes.indexeddb import FakeJsError
 from wraft.storage.localstorage._area import QUOTA, code_units
 
 

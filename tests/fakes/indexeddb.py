@@ -1,10 +1,8 @@
-"""An in-memory IndexedDB for tests, with the calls this package makes, a quota, and failures.
+"""An in-memory IndexedDB for tests, with the calls our storages make, a quota, and failures.
 
 Events fire in later iterations of the event loop, in the same order as in a browser. The tests in
 `tests/browser/storage` check that real browsers behave the same way.
 """
-
-# ruff: noqa: N802, FBT001, FBT002  (the names and arguments are JavaScript's)
 
 from __future__ import annotations
 
