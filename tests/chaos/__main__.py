@@ -11,7 +11,8 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from tests.chaos import report
+import msgspec
+
 from tests.chaos.members.member import Unavailable
 from tests.chaos.outcome import Options
 from tests.chaos.plan import ALL_KILLED, MemberKind, Setting
@@ -82,10 +83,14 @@ async def chaos(given: argparse.Namespace) -> int:
     )
     log(f"seed {seed}")
     outcome = await run(options, log)
-    page = report.write(outcome, options.out)
+    report = options.out / "run.json"
+    report.write_bytes(msgspec.json.format(msgspec.json.encode(outcome, enc_hook=str)))
+    for occurrence in outcome.occurrences:
+        if occurrence.note:
+            log(f"step {occurrence.step}, {occurrence.fault.kind}: {occurrence.note}")
     for each in outcome.results.checks:
         print(f"{'ok    ' if each.passed else 'FAILED'} {each.name}. {each.message}")
-    print(f"report: {page}")
+    print(f"report: {report}")
     return 0 if outcome.results.passed else 1
 
 

@@ -7,7 +7,6 @@ from pathlib import Path
 import msgspec
 
 from tests.chaos.checks import Results, Sample
-from tests.chaos.history import Entry
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import MemberKind, Setting
 from wraft.transport.common import Durability
@@ -36,7 +35,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Outcome(msgspec.Struct, frozen=True, kw_only=True):
-    """What a run has recorded. Times are in seconds since its start."""
+    """The report of a run. Times are in seconds since its start."""
 
     options: Options
     setting: Setting
@@ -48,7 +47,6 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     seconds: float
     """How long clients started operations."""
     faults_ended: float
-    entries: list[Entry]
     samples: list[Sample]
     occurrences: list[Occurrence]
     results: Results

@@ -2,12 +2,13 @@
 
 A plan is an endless series of steps. It has no absolute times: a step starts some seconds after the
 previous one, and only when its members have recovered from their last fault. Faults that a cluster
-is not required to survive are never drawn; `Setting.exclusions` lists them.
+is not required to survive are never drawn: no member loses data while another one may still lack
+some, because data that a majority has lost cannot be recovered.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from enum import StrEnum
 from random import Random
 from typing import Final
@@ -113,16 +114,8 @@ AMOUNTS: Final = {FaultKind.DELAY: (20.0, 400.0), FaultKind.SLOW: (3.0, 10.0)}
 CRASHES: Final = frozenset({FaultKind.CRASH, FaultKind.KILL, FaultKind.QUOTA})
 """Faults after which a window in the mode "browser" may have lost its last seconds."""
 
-CLEARED_TWICE: Final = (
-    "Storage of a second member cleared before the first one is replaced: data that a majority has "
-    "lost cannot be recovered."
-)
 ALL_KILLED: Final = (
     "SIGKILL of all members together: the mode “browser” does not protect the last seconds."
-)
-CRASHED_TWICE: Final = (
-    "A crash of a window (SIGKILL, tab crash, quota filled) while another member may have lost "
-    "data: without a majority that has its data, an operator has to decide."
 )
 
 COMBINED: Final = (
@@ -174,22 +167,6 @@ class Setting(msgspec.Struct, frozen=True):
     def survives_kill_of_all(self) -> bool:
         """Whether no data may be lost when all members are killed together."""
         return self.durability is Durability.DISK or set(self.members) == {MemberKind.HEADLESS}
-
-    def exclusions(self) -> list[str]:
-        """Return the faults that are not drawn, one sentence each."""
-        sentences = [CLEARED_TWICE]
-        if not self.survives_kill_of_all:
-            sentences += [ALL_KILLED, CRASHED_TWICE]
-        for kind in SUPPORTED:
-            possible = {self.members[number] for number in self.members_for(kind)}
-            if missing := sorted({*self.members} - possible):
-                sentences.append(f"{kind.capitalize()}: not possible in {_join(missing)}.")
-        return sentences
-
-
-def _join(kinds: Sequence[MemberKind]) -> str:
-    names = {MemberKind.HEADLESS: "a member without a browser"}
-    return " and ".join(names.get(kind, kind.capitalize()) for kind in kinds)
 
 
 def steps(setting: Setting, seed: int) -> Iterator[Step]:

@@ -112,7 +112,6 @@ class _Run:
             revision=revision(),
             seconds=seconds,
             faults_ended=faults_ended,
-            entries=entries,
             samples=self._samples,
             occurrences=occurrences,
             results=check_run(

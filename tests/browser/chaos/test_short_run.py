@@ -44,4 +44,3 @@ def test_no_data_is_lost(served: Site, tmp_path: Path, browser_name: str) -> Non
     faults = {one["fault"]["kind"] for one in occurred}
     assert faults >= {"SIGKILL", "tab crash", "one-way delay", "partition", "introducer killed"}
     assert [one["note"] for one in occurred if one["note"]] == []
-    assert "All checks passed" in (tmp_path / "report.html").read_text()
