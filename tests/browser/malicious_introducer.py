@@ -17,11 +17,6 @@ Attack = Callable[[str, str, Body], Body]
 """Gets the sender, the receiver and the body of a signal. Returns the body to relay instead."""
 
 
-def remove_mac(_sender: str, _to: str, body: Body) -> Body:
-    """Remove the MAC, which authenticates a signal."""
-    return {name: value for name, value in body.items() if name != "mac"}
-
-
 def relay_unchanged(_sender: str, _to: str, body: Body) -> Body:
     """Behave like an honest introducer."""
     return body

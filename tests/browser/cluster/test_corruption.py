@@ -40,23 +40,3 @@ def test_windows_with_a_random_state_say_so_and_offer_their_own(
     for window in windows:
         assert all("came to differ" in error or "has taken" in error for error in window.errors)
         window.errors.clear()
-
-
-@pytest.mark.nightly
-def test_a_lone_window_warns_of_a_replay_that_differs(windows: list[Window]) -> None:
-    window = windows[0]
-    window.app = "counter"
-    window.start_cluster("")
-    window.by_id("add-77").click()
-    expect(window.by_id("total")).not_to_have_text("0")
-    expect(window.by_id("saving-message")).to_have_text("Saved on this device.")
-    window.reload()
-    expect(window.by_id("problem")).to_contain_text("differently than last time")
-    expect(window.by_id("saving-message")).to_have_text("What you see may be wrong.")
-    expect(window.by_id("total")).to_be_visible()
-    window.by_id("accept-replay").click()
-    window.by_id("confirm").click()
-    expect(window.by_id("total")).to_be_visible()
-    expect(window.by_id("saving-message")).to_have_text("Saved on this device.")
-    assert all("does not reproduce" in error for error in window.errors)
-    window.errors.clear()

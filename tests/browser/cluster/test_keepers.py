@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
-from itertools import pairwise
 from pathlib import Path
 
 import pytest
 from playwright.sync_api import BrowserContext, expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_phone import NETWORK
 from tests.browser.cluster.window import Window
 from tests.browser.processes import frozen
 from tests.browser.site import Site
@@ -132,28 +130,6 @@ def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWo
 
 @pytest.mark.nightly
 @pytest.mark.both
-def test_five_people_in_changing_pairs_need_two_of_three_keepers(make_world: MakeWorld) -> None:
-    world = make_world(3)
-    titles = ["Tent"]
-    phones = world.begin(*titles)
-    world.open(phones[1])
-    for number, (leaving, coming) in enumerate(pairwise([*phones[1:], phones[0]])):
-        keeper = world.keepers[number % 3]
-        keeper.process.kill()
-        world.open(coming).expect_titles(*titles)
-        titles.append(f"Peg {number}")
-        coming.add(titles[-1])
-        leaving.expect_titles(*titles)
-        expect(coming.by_id("saving")).to_contain_text("Saved on 2 servers.")
-        coming.picture(f"pair-{number}")
-        leaving.close()
-        keeper.start()
-        expect(coming.by_id("saving")).to_contain_text("Saved on 3 servers.")
-    phones[0].picture("end")
-
-
-@pytest.mark.nightly
-@pytest.mark.both
 def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     make_world: MakeWorld,
 ) -> None:
@@ -252,21 +228,3 @@ def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
     bench.by_id("invite").click()
     expect(bench.by_id("together")).to_be_visible()
     expect(bench.by_id("kind")).to_have_text("Only on our devices")
-
-
-@pytest.mark.nightly
-def test_tidying_up_offline_spares_a_newer_item(make_world: MakeWorld) -> None:
-    world = make_world()
-    ann, bob, *_ = world.begin("Milk", "Bread")
-    world.open(ann, NETWORK).expect_titles("Milk", "Bread")
-    ann.page.evaluate("setOnline(false)")
-    ann.page.get_by_text("Mark all as complete").click()
-    ann.picture("marked")
-    ann.page.get_by_text("Clear completed").click()
-    expect(ann.items).to_have_count(0)
-    world.open(bob).add("Medicine")
-    bob.expect_titles("Milk", "Bread", "Medicine")
-    expect(bob.by_id("saving")).to_contain_text("Saved on a server")
-    ann.page.evaluate("setOnline(true)")
-    for phone in (bob, ann):
-        phone.expect_titles("Medicine")

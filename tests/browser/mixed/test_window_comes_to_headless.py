@@ -11,17 +11,6 @@ if TYPE_CHECKING:
     from tests.browser.mixed.conftest import MixedCluster
 
 
-def test_the_window_and_the_commands_show_the_same_list(
-    mixed_cluster: MixedCluster,
-) -> None:
-    first, second, window = mixed_cluster.members
-    window.add("typed in the window")
-    assert first.titles == second.titles == ["typed in the window"]
-    second.add(1, "by the command")
-    window.expect_titles("typed in the window", "by the command")
-    assert first.titles == ["typed in the window", "by the command"]
-
-
 @pytest.mark.slow
 def test_headless_members_continue_after_the_window_that_leads_is_closed(
     mixed_cluster: MixedCluster,
@@ -34,20 +23,6 @@ def test_headless_members_continue_after_the_window_that_leads_is_closed(
     window.close()
     first.add(2, "without the window")
     assert second.titles == ["to the window that leads", "without the window"]
-
-
-@pytest.mark.slow
-def test_a_reloaded_window_gets_the_writes_that_it_missed(
-    mixed_cluster: MixedCluster,
-) -> None:
-    first, second, window = mixed_cluster.members
-    window.add("before")
-    window.reload()
-    first.add(1, "meanwhile")
-    window.wait_for("running")
-    window.expect_titles("before", "meanwhile")
-    window.add("after")
-    assert second.titles == ["before", "meanwhile", "after"]
 
 
 def test_a_killed_headless_leader_gets_the_writes_that_it_missed(

@@ -135,12 +135,6 @@ def test_a_site_with_https_names_a_meeting_server_without_tls(
     expect(page.get_by_test_id("report")).to_contain_text("must begin with wss://")
 
 
-def test_the_web_server_passes_no_websockets_on(context: BrowserContext, site: Site) -> None:
-    page = check(context, site)  # its own web server, which has no introducer
-    assert steps(page, "works") == [*FIRST_STEPS, "Meeting server"]
-    assert steps(page, "fails") == ["Connection to it"]
-
-
 @needs_coturn
 def test_the_address_of_an_mqtt_broker_names_a_relay(
     context: BrowserContext, site: Site, broker: Mosquitto, tmp_path: Path

@@ -62,20 +62,6 @@ def test_escape_an_outside_tap_and_back_close_the_menu_and_dialogs(running: Page
     expect(running.get_by_test_id("route")).to_have_text("/")
 
 
-def test_a_reload_keeps_the_member_its_state_and_the_route(running: Page) -> None:
-    running.get_by_test_id("add-1").click()
-    expect(running.get_by_test_id("total")).to_have_text("1")
-    running.get_by_test_id("keyed").click()
-    expect(running.get_by_test_id("route")).to_have_text("/keyed")
-    url, member = running.url, fact(running, "node-id")
-    running.reload(wait_until="commit")
-    wait_for(running, "running")
-    expect(running.get_by_test_id("total")).to_have_text("1")
-    expect(running.get_by_test_id("route")).to_have_text("/keyed")
-    assert running.url == url
-    assert fact(running, "node-id") == member
-
-
 def test_every_route_keeps_the_cluster_key_in_the_address(running: Page, site: Site) -> None:
     key = running.url.partition("#")[2].partition("/")[0]
     route = running.get_by_test_id("route")

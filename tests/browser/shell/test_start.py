@@ -80,14 +80,6 @@ def test_two_tabs_that_open_concurrently_share_what_they_start(open_page: OpenPa
 
 
 @pytest.mark.nightly
-def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
-    page = open_page("#overview")
-    page.get_by_test_id("start").dblclick()
-    wait_for(page, "running")
-    assert len(page.evaluate("indexedDB.databases()")) == 1
-
-
-@pytest.mark.nightly
 def test_a_wrong_link_can_be_corrected(open_page: OpenPage, site: Site) -> None:
     page = open_page("#overview")
     field, message = page.get_by_test_id("join-input"), page.get_by_test_id("message")

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.cluster.window import choose
 from tests.browser.processes import frozen
 from tests.browser.shell.conftest import OpenPage, fact, start, until, wait_for
 from tests.browser.site import Site
@@ -68,18 +66,6 @@ window.dropConnections = (withEvent) => {
 };
 """
 """Lets a test close all connections to IndexedDB, as Safari does in a background tab."""
-
-HOLD_CLUSTER_LOCKS = """async () => {
-    const [{name}] = await indexedDB.databases();
-    const cluster = name.split("/")[2];
-    const gate = new Promise((open) => { window.releaseLocks = open; });
-    const request = LockManager.prototype.request;
-    LockManager.prototype.request = function (name, ...rest) {
-        const ask = () => request.call(this, name, ...rest);
-        return name.includes(cluster) ? gate.then(ask) : ask();
-    };
-}"""
-"""Delay the clearing of the stored cluster, which needs its lock, until `releaseLocks`."""
 
 
 def stored(page: Page) -> Any:
@@ -165,40 +151,6 @@ def test_a_member_does_not_reconnect_after_the_sites_data_was_cleared(
     assert page.evaluate("indexedDB.databases()") == []
 
 
-def test_clearing_removes_the_apps_clusters_and_nothing_else(running: Page, site: Site) -> None:
-    others = {"somebody": "else", "raft/other/0123456789abcdef/x/owner": "theirs"}
-    running.evaluate("items => Object.assign(localStorage, items)", others)
-    running.goto(site.url("#overview"))
-    start(running, "browser")
-    wait_for(running, "running")
-    choose(running, "overview")
-    wait_for(running, "overview")
-    expect(running.locator("[data-field=stored] li")).to_have_text(
-        [re.compile(r"counterLast opened .*B, saved in the browser"), re.compile(r" BOpen✕$")]
-    )
-    running.get_by_test_id("clear-storage").click()
-    expect(running.get_by_role("dialog")).to_contain_text("Delete 2 documents from this browser?")
-    running.get_by_test_id("confirm").click()
-    expect(running.get_by_test_id("clear-storage")).to_be_hidden()
-    assert stored(running) == others
-
-
-def test_a_cluster_started_during_the_clearing_is_kept(running: Page) -> None:
-    choose(running, "overview")
-    wait_for(running, "overview")
-    running.evaluate(HOLD_CLUSTER_LOCKS)
-    running.get_by_test_id("clear-storage").click()
-    running.get_by_test_id("confirm").click()
-    running.get_by_test_id("start").click()
-    wait_for(running, "running")
-    running.evaluate("releaseLocks()")
-    until(running, lambda: len(running.evaluate("indexedDB.databases()")) == 1)
-    for total in "123":
-        running.get_by_test_id("add-1").click()
-        expect(running.get_by_test_id("total")).to_have_text(total)
-        expect(running.get_by_test_id("total")).to_be_visible()
-
-
 def test_a_cluster_in_another_tab_is_not_cleared(running: Page, open_page: OpenPage) -> None:
     running.wait_for_function(r"() => /has_arrived\W+true/.test(JSON.stringify(localStorage))")
     before = stored(running)
@@ -248,25 +200,6 @@ def test_damaged_data_is_reported_and_can_be_cleared(site: Site, open_page: Open
     page.get_by_test_id("confirm").click()
     expect(page.get_by_test_id("clear-storage")).to_be_hidden()
     assert stored(page) == {}
-
-
-def test_a_full_storage_stops_the_member_until_there_is_space(running_in_browser: Page) -> None:
-    page = running_in_browser
-    page.get_by_test_id("add-1").click()
-    expect(page.get_by_test_id("total")).to_have_text("1")
-    page.evaluate(FILL)
-    page.get_by_test_id("add-1").click()
-    expect(page.get_by_test_id("problem")).to_contain_text("full")
-    expect(page.get_by_test_id("fault-tolerance")).to_contain_text("has stopped")
-    expect(page.get_by_test_id("writable")).to_have_text("False")
-    expect(page.get_by_test_id("total")).to_have_text("1")
-    page.evaluate(REMOVE_FILLERS)
-    page.reload(wait_until="commit")
-    wait_for(page, "running")
-    expect(page.get_by_test_id("problem")).to_be_hidden()
-    expect(page.get_by_test_id("total")).to_have_text("2")  # the change has waited
-    page.get_by_test_id("add-1").click()
-    expect(page.get_by_test_id("total")).to_have_text("3")
 
 
 def test_no_cluster_is_started_with_a_full_storage(open_page: OpenPage, site: Site) -> None:

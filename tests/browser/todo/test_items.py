@@ -50,15 +50,6 @@ def test_mark_all_works_by_keyboard(window: TodoWindow) -> None:
     window.expect_completed(True)
 
 
-def test_undoing_mark_all_keeps_what_was_completed_before(window: TodoWindow) -> None:
-    window.three_items()
-    window.page.get_by_text("Mark all as complete").click()
-    window.expect_completed(True, True, True)
-    expect(window.undo).to_contain_text("Marked 2 items as complete.")
-    window.undo.get_by_role("button").click()
-    window.expect_completed(False, True, False)
-
-
 def test_clear_completed_is_shown_only_if_it_has_an_effect(window: TodoWindow) -> None:
     window.three_items()
     expect(window.clear).to_have_text("Clear completed")

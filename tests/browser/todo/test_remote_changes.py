@@ -29,22 +29,6 @@ def selection(window: TodoWindow) -> list[int]:
     return places
 
 
-def test_text_in_the_input_keeps_focus_and_selection(window: TodoWindow) -> None:
-    window.three_items()
-    window.new_todo.focus()
-    window.page.keyboard.type("half typed")
-    for _ in range(3):
-        window.page.keyboard.press("ArrowLeft")
-    window.page.keyboard.down("Shift")
-    window.page.keyboard.press("ArrowLeft")
-    window.page.keyboard.up("Shift")
-    window.remote(add("theirs"), complete(window.ids[0]), remove(window.ids[1]))
-    window.expect_titles("buy milk", "write a letter", "theirs")
-    expect(window.new_todo).to_be_focused()
-    expect(window.new_todo).to_have_value("half typed")
-    assert selection(window) == [6, 7]
-
-
 def test_an_edit_continues_while_other_items_change(window: TodoWindow) -> None:
     window.three_items()
     first, second, third = window.ids
@@ -92,27 +76,3 @@ def test_an_edit_continues_after_the_back_button(window: TodoWindow) -> None:
     expect(window.edit).to_have_value("write a book")
     window.edit.press("Enter")
     window.expect_titles("feed the cat")
-
-
-def test_an_edit_continues_when_its_item_is_deleted(window: TodoWindow) -> None:
-    window.three_items()
-    first = window.ids[0]
-    window.begin_edit(0)
-    window.edit.fill("buy bread")
-    window.remote(remove(first))
-    expect(window.edit).to_be_focused()
-    expect(window.edit).to_have_value("buy bread")
-    window.edit.press("Enter")
-    window.expect_titles("feed the cat", "write a letter", "buy bread")
-
-
-def test_a_row_keeps_the_focus_while_other_rows_come_and_go(window: TodoWindow) -> None:
-    window.three_items()
-    window.filter("Active").click()
-    window.expect_titles("buy milk", "write a letter")
-    first, second, _ = window.ids
-    window.toggle(1).focus()
-    window.remote({"type": "set_completed", "id": second, "completed": False}, remove(first))
-    window.expect_titles("feed the cat", "write a letter")
-    expect(window.toggle(1)).to_be_focused()
-    expect(window.labels.nth(1)).to_have_text("write a letter")

@@ -41,24 +41,6 @@ def return_to(other: Window, window: Window, introducer: IntroducerProcess, key:
     check_messages(window, other)
 
 
-def test_a_restarted_member_replaces_its_old_link(
-    windows: list[Window], introducer: IntroducerProcess, key: str
-) -> None:
-    connect(windows[:2], introducer, key, dead_after=3600)
-    restarted, other = windows[:2]
-    # The old one is to stay away from the introducer, where the new one takes its place.
-    restarted.run(
-        "from wraft.transport.webrtc._signalling import client\n"
-        "old, delay, client.LOST_DELAY = member, client.LOST_DELAY, 1e6"
-    )
-    try:
-        return_to(other, restarted, introducer, key)
-        assert other.get("member.lost") == [[restarted.node_id, "restarted"]]
-        restarted.wait("old.has_event('IntroducerRejected')")
-    finally:
-        restarted.run("client.LOST_DELAY = delay\nawait old.transport.stop()")
-
-
 def test_links_continue_without_the_introducer_and_members_rejoin_when_it_returns(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:

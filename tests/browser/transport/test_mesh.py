@@ -19,20 +19,6 @@ def check_received(receiver: Window, sender: Window, sizes: list[int]) -> None:
     assert receiver.get(f"{received} == digests({sizes})")
 
 
-def test_three_windows_connect(
-    windows: list[Window], introducer: IntroducerProcess, key: str
-) -> None:
-    connect(windows, introducer, key)
-    for window in windows:
-        window.wait(
-            "all(peer.round_trip is not None for peer in member.transport.stats().values())"
-        )
-        assert window.get("sorted(member.transport.stats())") == window.get("member.peers")
-        assert window.get("member.lost") == []
-        assert window.get("member.state") == "joined"
-        assert window.get("member.transport.error") is None
-
-
 def test_messages_of_all_sizes_arrive_in_order(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:

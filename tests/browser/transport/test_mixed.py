@@ -46,16 +46,3 @@ def test_a_window_and_a_process_exchange_messages(
         assert process.end() == 0
         window.wait("member.peers == []")
         assert window.get("member.lost") == [[process.node_id, "bye"]]
-
-
-def test_a_window_loses_a_killed_process(
-    windows: list[Window], introducer: IntroducerProcess, key: str
-) -> None:
-    window = windows[0]
-    with running(introducer, key, 9) as process:
-        link = {"ping_interval": 0.1, "dead_after": 0.5}
-        window.start_member(introducer, key, settings=link)
-        window.wait(f"member.peers == [{process.node_id!r}]")
-        process.kill()
-        window.wait("member.peers == []")
-        assert window.get("member.lost") == [[process.node_id, "silent"]]

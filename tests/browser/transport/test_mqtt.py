@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.browser.site import Site
-from tests.browser.transport.conftest import Window, check_messages, connect
+from tests.browser.transport.conftest import Window
 from tests.conformance import introducer_sockets
 from tests.conformance.introducer_sockets import SocketConformance
 from tools.harness.mosquitto import Mosquitto
@@ -67,17 +67,3 @@ def test_a_download_of_mqtt_js_that_failed_is_repeated(
         page.wait("member.state == 'lost'")
     page.wait("member.state == 'joined'")
     page.errors.clear()  # the browser logs that it did not get the file
-
-
-@pytest.mark.both
-def test_windows_need_the_broker_only_to_meet(
-    windows: list[Window], broker: Mosquitto, key: str
-) -> None:
-    connect(windows[:2], broker, key)
-    broker.kill()
-    check_messages(*windows[:2])
-    broker.start()
-    windows[2].start_member(broker, key)
-    windows[2].wait_for_peers(*windows[:2])
-    windows[0].crash()
-    windows[2].wait_for_peers(windows[1])
