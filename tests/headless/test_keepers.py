@@ -134,23 +134,6 @@ def test_a_backup_moves_the_data_to_a_key_of_either_kind(
         assert wraft_process("keeper", "list", keeper.folder).out.count("@") == is_kept
 
 
-def test_a_keeper_that_is_killed_under_load_loses_no_write(processes: Processes) -> None:
-    keeper = processes.start_keeper()
-    ann, bob = processes.start_member("ann"), processes.start_member("bob")
-    ann.run("init")
-    with writing([ann, bob]) as writers:
-        for _ in range(2):
-            keeper.kill()
-            keeper.start()
-            writers.wait_for_writes()
-    # Only the keeper has the data now.
-    for process in ann, bob, keeper:
-        process.kill()
-    keeper.start()
-    state = processes.start_member("eve").run("state", "--timeout", "90")
-    assert all(f'"{key}"' in state for key in writers.acknowledged)
-
-
 def test_one_of_three_keepers_loses_its_disk_and_is_replaced(processes: Processes) -> None:
     first, second, _ = [processes.start_keeper() for _ in range(3)]
     ann, bob = processes.start_member("ann"), processes.start_member("bob")

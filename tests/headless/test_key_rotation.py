@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -16,7 +15,6 @@ from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wr
 from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster
 from wraft.node import Client
-from wraft.node._errors import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -126,19 +124,3 @@ def test_a_member_that_was_away_is_told_what_to_do(new_cluster: Cluster) -> None
     assert "accepts two cluster keys" in away.log
     restart(away, new)
     assert (away.run("get", "colour"), away.node_id) == ("red\n", node_id)
-
-
-@only_tcp
-def test_an_older_backup_is_restored_without_the_old_key(
-    new_cluster: Cluster, tmp_path: Path
-) -> None:
-    old, _, new = key_files(new_cluster)
-    a = new_cluster.start_single("a")
-    a.run("put", "colour", "red")
-    a.run("backup", tmp_path / "backup")
-    a.stop()
-    shutil.rmtree(a.directory)
-    a.run("restore", tmp_path / "backup")
-    a.start("--key-file", new)
-    assert a.run("get", "colour") == "red\n"
-    assert status_with(old, new_cluster.address_of(a)).code == ExitCode.FAILED

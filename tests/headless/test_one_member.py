@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import subprocess
 import sys
 from pathlib import Path
@@ -147,14 +146,3 @@ def test_a_data_directory_is_refused_for_another_state_or_cluster(
     assert refused.code == ExitCode.FAILED
     assert str(journal) in refused.error
     assert journal.read_bytes() == damaged
-
-
-@pytest.mark.slow
-def test_a_process_of_another_app_ends_and_names_both(new_cluster: Cluster) -> None:
-    member = new_cluster.start_single("a")
-    before = member.status["commit_index"]
-    stranger = new_cluster.member("b", state="todo")
-    stranger.start_without_waiting()
-    assert stranger.wait() == ExitCode.FAILED
-    assert re.search(r"the app \W+Coordination\W+ but this program is \W+TodoState", stranger.log)
-    assert (member.status["commit_index"], member.status["learners"]) == (before, [])

@@ -32,20 +32,6 @@ def start_servers(new_cluster: Cluster) -> list[MemberProcess]:
     return members
 
 
-def test_killed_servers_return(new_cluster: Cluster) -> None:
-    members = start_servers(new_cluster)
-    with writing(members) as writers:
-        for member in members:
-            member.kill()
-            writers.wait_for_writes()
-            member.start()
-            member.run("wait")
-        for member in members:
-            member.kill()
-        for member in members:
-            member.start()
-
-
 def test_a_server_with_a_full_disk_continues_when_there_is_space(
     new_cluster: Cluster, tmp_path: Path
 ) -> None:

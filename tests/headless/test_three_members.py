@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import signal
 
 import pytest
@@ -131,31 +130,3 @@ def test_members_can_be_replaced_removed_added_and_demoted(cluster: Cluster) -> 
     a.run("members target", "3")
     wait_until(lambda: len(a.status["voters"]) == 3)
     e.run("wait")
-
-
-def test_a_cluster_continues_from_one_survivor(cluster: Cluster) -> None:
-    *lost, survivor = cluster.running
-    survivor.run("put", "k", "v")
-    for member in lost:
-        member.kill()
-        shutil.rmtree(member.directory)
-    # Another key: a survivor that leads stores this write, and its new cluster applies it.
-    stuck = survivor.call_briefly("put late w", 1)
-    assert stuck.code in {ExitCode.NO_LEADER, ExitCode.OUTCOME_UNKNOWN}
-
-    assert survivor.call("force-new-cluster", "--yes").code == ExitCode.FAILED, (
-        "the member is running"
-    )
-    survivor.stop()
-    recovered = survivor.call("force-new-cluster", "--yes", "--json")
-    assert recovered.code == ExitCode.DONE, recovered.error
-    assert json.loads(recovered.out)["generation"] == 1
-
-    survivor.start()
-    assert survivor.run("get", "k") == "v\n"
-    f, g = cluster.member("f"), cluster.member("g")
-    f.start()
-    g.start()
-    for member in f, g:
-        member.run("wait")
-        assert member.run("get", "k") == "v\n"

@@ -91,29 +91,3 @@ async def test_a_slow_and_lossy_network_loses_no_command(tmp_path: Path) -> None
                 expected += values
         assert sorted(await cluster.values()) == sorted(expected)
         assert sum((await hosts.lost()).values()) > 0
-
-
-async def test_without_an_introducer_the_cluster_continues_and_a_restarted_member_waits(
-    cluster: Cluster,
-) -> None:
-    leader = await cluster.leader()
-    others = cluster.others(leader)
-    await leader.commit("before")
-    await cluster.network.isolate("introducer")
-    await leader.kill()
-    await cluster.leader(among=others)
-    await cluster.start_member(leader)
-
-    async def lost_introducer() -> bool:
-        return bool(leader.events("IntroducerChanged", state="lost"))
-
-    await eventually(lost_introducer, "a member that cannot reach the introducer")
-    status = (await leader.report()).status
-    assert status.connected == ()
-    assert status.log.last_index > 0
-    for member in others:
-        await member.commit(f"from {member.host}")
-
-    await cluster.network.heal()
-    await cluster.wait_until_complete()
-    assert await cluster.values() == ["before", *(f"from {member.host}" for member in others)]

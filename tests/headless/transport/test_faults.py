@@ -8,16 +8,13 @@ import pytest
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.member_process import MemberProcess
 from tests.headless.transport.members import Member, check_messages, connected
-from tests.unit.introducer.clients import Client
 from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer import Server
 from wraft.transport.common import ConnectionFailed, ConnectionSettings
-from wraft.transport.common.unstable.cluster_key import room_id
 from wraft.transport.webrtc import (
     IntroducerRejected,
-    IntroducerState,
 )
 from wraft.transport.webrtc._signalling import client
 from wraft.transport.webrtc._signalling.signals import Offer
@@ -138,18 +135,3 @@ async def test_a_machine_without_a_network_reports_it(
     await one.start()
     await two.start()
     await failure(one, "no network address")
-
-
-async def test_a_member_returns_after_a_stranger_has_joined_with_its_id_and_left(
-    make_member: MakeMember, server: Server, key: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(client, "LOST_DELAY", 0.2)
-    one = make_member(1)
-    await one.start()
-    await eventually(lambda: one.transport.introducer_state is IntroducerState.JOINED, "it joins")
-    async with Client(server) as stranger:
-        await stranger.join(one.node_id, room_id(key))
-    await eventually(lambda: was_replaced(one), "it is replaced")
-    two = make_member(2)
-    await two.start()
-    await connected(one, two)

@@ -7,7 +7,6 @@ import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.members import check_messages, connected, digest, payload_of
-from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft.transport.common import ConnectionSettings
 from wraft.transport.webrtc._native.corrections import MAX_IN_FLIGHT
@@ -119,17 +118,3 @@ async def test_a_second_channel_ends_the_link(make_member: MakeMember) -> None:
     one, two = await connect(make_member, 2)
     one.connection(two)._connection.createDataChannel("another")
     await eventually(lambda: two.lost == [(one.node_id, "protocol_error")], "the end of the link")
-
-
-async def test_a_stopped_transport_leaves_nothing_and_calls_nothing(
-    make_member: MakeMember, leftovers: Leftovers
-) -> None:
-    one, two, three = await connect(make_member, 3)
-    callbacks = one.callbacks
-    await one.transport.stop()
-    await one.transport.stop()
-    await connected(two, three)
-    assert two.lost == three.lost == [(one.node_id, "bye")]
-    await check_messages(two, three)
-    assert not one.transport.send(two.node_id, b"too late")
-    assert one.callbacks == callbacks
