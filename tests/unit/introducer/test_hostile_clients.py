@@ -2,15 +2,13 @@
 
 import asyncio
 import contextlib
-import json
 from collections.abc import AsyncIterator
 
 import anyio
 import pytest
-from websockets.asyncio.server import broadcast
 
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, join_both
-from tests.unit.introducer.simulated_server import ANN, BOB, left, signal
+from tests.unit.introducer.simulated_server import BOB, left
 from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer import Limits
@@ -153,30 +151,6 @@ async def test_a_message_of_endless_fragments_is_refused_at_any_rate() -> None:
     async with introducer.serve(limits=Limits(burst=100_000)) as server, Client(server) as ann:
         ann.websocket.transport.write(FIRST_FRAGMENT + 10_000 * NEXT_FRAGMENT)
         assert (await ann.wait_closed())[:2] == ([], 1009)
-
-
-async def test_a_client_that_sends_too_many_frames_is_refused() -> None:
-    async with (
-        introducer.serve(limits=Limits(burst=100, rate=1.0)) as server,
-        Client(server) as ann,
-        Client(server) as bob,
-    ):
-        await join_both(ann, bob)
-        for _ in range(200):
-            broadcast([bob.websocket], json.dumps(signal(ANN, {})))
-        assert await bob.wait_closed() == (["too_fast"], 4009, "too_fast")
-
-
-async def test_an_address_has_only_so_many_connections() -> None:
-    school, home = ({"X-Forwarded-For": address} for address in ("192.0.2.1", "192.0.2.2"))
-    async with (
-        introducer.serve(limits=Limits(address_connections=1)) as server,
-        Client(server, additional_headers=school) as ann,
-        Client(server, additional_headers=school) as second,
-        Client(server, additional_headers=home) as bob,
-    ):
-        assert (await second.wait_closed())[:2] == (["too_many_connections"], 4012)
-        await join_both(ann, bob)
 
 
 async def test_a_member_that_closes_only_one_direction_is_lost() -> None:

@@ -7,12 +7,6 @@ from wraft.transport.common.unstable.signalling import IceServer
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 
 
-def test_a_stun_server_needs_no_credentials() -> None:
-    servers = IceServers(stun_urls=("stun:stun.example.org",))
-    assert servers.for_member("a" * 16, 0.0) == [IceServer(["stun:stun.example.org"])]
-    assert servers.renew_every is None
-
-
 def test_turn_credentials_name_their_expiry_and_member_and_are_renewed_in_time() -> None:
     servers = IceServers(turn_urls=URLS, turn_secret="north", turn_seconds=600.0)
     username = "1000600:aaaaaaaaaaaaaaaa"

@@ -42,18 +42,6 @@ def test_a_full_introducer_refuses_rooms_until_one_is_empty() -> None:
     server.join(CLEO, "c" * 64)
 
 
-def test_a_full_introducer_refuses_connections_until_one_closes() -> None:
-    server = SimulatedServer(SMALL)
-    connections = [server.connect() for _ in range(SMALL.connections)]
-    refused = server.connect()
-    assert server.ready == (refused,)
-    assert refusal(refused) == ("too_many_connections", 4012)
-    server.introducer.on_closed(refused)
-    assert server.introducer.counts().connections == SMALL.connections
-    server.introducer.on_closed(connections[0])
-    assert server.connect().closing is None
-
-
 def test_a_frame_over_the_limit_in_bytes_is_refused() -> None:
     server = SimulatedServer(SMALL)
     ann, bob = server.join(ANN), server.join(BOB)

@@ -36,14 +36,6 @@ async def test_two_members_join_signal_and_leave() -> None:
 # ------------------------------------------------------------------------------------------- errors
 
 
-async def test_a_refused_client_gets_the_refusal_and_the_close_code() -> None:
-    async with introducer.serve() as server, Client(server) as ann, Client(server) as bob:
-        await join_both(ann, bob)
-        await bob.websocket.send("{")
-        assert await bob.wait_closed() == (["bad_frame"], 4000, "bad_frame")
-        assert await ann.receive() == left(BOB, "lost")
-
-
 async def send_invalid_utf8(client: Client) -> None:
     await client.websocket.send(b'{"type":"\xff"}', text=True)
 

@@ -70,32 +70,22 @@ async def test_the_database_never_holds_more_than_is_counted(location: str) -> N
         assert server.metrics.keeper_refusals["full"] > 10
 
 
-async def test_a_quiet_room_overtakes_the_queue_of_a_busy_one(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "rooms, quiet, busy", [(1, None, None), (20, "ann", "eve")], ids=["room", "address"]
+)
+async def test_a_quiet_room_overtakes_a_busy_room_or_address(
+    tmp_path: Path, rooms: int, quiet: str | None, busy: str | None
+) -> None:
     jobs, order = GroupCommit(LIMITS), list[str]()
     await jobs.open(str(tmp_path))
 
     def on_busy_done(_: object) -> None:
         if not order:
-            jobs.add(Job(b"quiet", lambda _: None, lambda _: order.append("quiet")))
+            jobs.add(Job(b"quiet", lambda _: None, lambda _: order.append("quiet"), quiet))
         order.append("busy")
 
-    for _ in range(20):
-        jobs.add(Job(b"busy", lambda _: time.sleep(0.02), on_busy_done))
-    await jobs.close()
-    assert order == ["busy"] * 2 + ["quiet"] + ["busy"] * 18
-
-
-async def test_a_quiet_room_overtakes_the_new_rooms_of_a_busy_address(tmp_path: Path) -> None:
-    jobs, order = GroupCommit(LIMITS), list[str]()
-    await jobs.open(str(tmp_path))
-
-    def on_busy_done(_: object) -> None:
-        if not order:
-            jobs.add(Job(b"quiet", lambda _: None, lambda _: order.append("quiet"), "ann"))
-        order.append("busy")
-
-    for room in range(20):
-        jobs.add(Job(bytes([room]), lambda _: time.sleep(0.02), on_busy_done, "eve"))
+    for number in range(20):
+        jobs.add(Job(bytes([number % rooms]), lambda _: time.sleep(0.02), on_busy_done, busy))
     await jobs.close()
     assert order == ["busy"] * 2 + ["quiet"] + ["busy"] * 18
 

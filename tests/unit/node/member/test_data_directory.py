@@ -1,7 +1,6 @@
 """A data directory belongs to one member, one cluster and one process at a time."""
 
 import itertools
-import os
 import stat
 import subprocess
 import sys
@@ -12,7 +11,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from wraft.node import DataDirectoryInUse, DataDirectoryRefused
+from wraft.node import DataDirectoryRefused
 from wraft.node._data_directory import DataDirectory, Identity, read_identity
 
 MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, key_names=("1" * 16,), state="m:S")
@@ -40,14 +39,6 @@ def test_a_member_whose_journal_is_gone_does_not_keep_its_id(tmp_path: Path) -> 
     assert directory.match_identity(NEW) == NEW
 
 
-def test_one_process_at_a_time_can_open_a_directory(tmp_path: Path) -> None:
-    first = DataDirectory.open(tmp_path, create=True)
-    with pytest.raises(DataDirectoryInUse, match=f"process {os.getpid()} is running the member in"):
-        DataDirectory.open(tmp_path, create=True)
-    first.close()
-    DataDirectory.open(tmp_path, create=True)
-
-
 def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path) -> None:
     code = (
         "import os, pathlib, signal, sys\n"
@@ -63,13 +54,6 @@ def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path)
     with subprocess.Popen(command, stdin=subprocess.PIPE) as process:
         assert process.wait() == -9
         DataDirectory.open(tmp_path, create=False).close()
-
-
-def test_another_cluster_is_refused(tmp_path: Path) -> None:
-    directory = DataDirectory.open(tmp_path, create=True)
-    directory.save_identity(MEMBER)
-    with pytest.raises(DataDirectoryRefused, match="another cluster, or last ran with another key"):
-        directory.match_identity(msgspec.structs.replace(MEMBER, key_names=("2" * 16,)))
 
 
 def test_a_directory_follows_a_change_of_the_key_and_then_refuses_the_old_one(

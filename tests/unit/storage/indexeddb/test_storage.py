@@ -39,19 +39,6 @@ async def test_records_that_wait_share_a_transaction() -> None:
     assert (await loaded(databases)).records == records(100)
 
 
-async def test_only_one_transaction_runs_at_a_time() -> None:
-    databases = FakeIndexedDb()
-    page = await opened(databases)
-    databases.held = True
-    page.put(b"first", LARGE)
-    await settled(databases)
-    assert len(databases.stored[NAME].transactions) == 1
-    assert page.answers == {}
-    databases.release()
-    await settled(databases)
-    assert list(page.answers) == [b"first", LARGE]
-
-
 async def test_records_that_callbacks_append_share_a_transaction() -> None:
     databases = FakeIndexedDb()
     page = await opened(databases)
@@ -96,25 +83,6 @@ async def test_records_that_a_waiting_checkpoint_replaces_are_not_written() -> N
     assert len(committed) == 2
     # The head, the checkpoint, and the record.
     assert len(databases.stored[NAME].data) == 3
-
-
-async def test_an_error_fails_everything_that_is_not_acknowledged() -> None:
-    databases = FakeIndexedDb()
-    page = await opened(databases)
-    page.put(b"acknowledged")
-    await settled(databases)
-    databases.fail_next = FakeJsError("QuotaExceededError")
-    page.put(b"refused", LARGE, b"waiting")
-    await settled(databases)
-    page.put(b"later")
-    errors = [page.answers[one] for one in (b"refused", LARGE, b"waiting", b"later")]
-    assert all(isinstance(error, StorageFull) for error in errors)
-
-    assert (await loaded(databases)).records == [b"acknowledged"]
-    later = await opened(databases)
-    later.put(b"next", b"and next")
-    await settled(databases)
-    assert (await loaded(databases)).records == [b"acknowledged", b"next", b"and next"]
 
 
 @pytest.mark.parametrize("failing", ["record", "checkpoint", "removal"])

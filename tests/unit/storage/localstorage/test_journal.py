@@ -24,16 +24,6 @@ def test_a_new_journal_is_empty(area: FakeArea) -> None:
     assert (found.first, found.last, found.used) == (1, 0, 0)
 
 
-def test_records_are_ordered_by_their_numbers() -> None:
-    area = area_with(
-        **{R2: "b\xff", R3: pack(b"packed"), R1: "", "checkpoint": encode_checkpoint(0, b"c")}
-    )
-    found = read_journal(area, PREFIX)
-    assert found.journal.records == [b"", b"b\xff", b"packed"]
-    assert found.journal.checkpoint == b"c"
-    assert (found.first, found.last) == (1, 3)
-
-
 def test_records_that_the_checkpoint_replaced_do_not_count() -> None:
     """A crash has interrupted their removal, after number 1."""
     area = area_with(

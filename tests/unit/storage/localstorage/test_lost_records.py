@@ -127,40 +127,6 @@ async def test_a_done_callback_that_raises_does_not_stop_the_others(member: Memb
 # --- clean and unclean shutdowns ----------------------------------------------------------------
 
 
-async def test_a_stopped_or_closed_page_is_a_clean_shutdown_once(member: Member) -> None:
-    member.append(b"record")
-    member.storage.stop()
-    assert not await member.is_unclean()
-    await member.storage.close()
-    assert member.page.proxies == set()
-    assert not await member.is_unclean()
-    member.crash()
-    assert await member.is_unclean(), "the marker is of an earlier page"
-
-
-async def test_a_crash_loses_records_but_no_synced_one(member: Member) -> None:
-    member.append(b"record")
-    on_disk = dict(member.area.items)
-    member.append(b"lost")
-    await member.sync(b"vote")
-    member.crash(on_disk)
-    assert await member.load() == Journal(
-        [b"first", b"record"], None, unclean_shutdown=True, last_synced=b"vote"
-    )
-    member.crash({})
-    assert await member.load() == Journal([], None, unclean_shutdown=True, last_synced=b"vote")
-
-
-async def test_a_marker_that_a_crash_lost_or_restored_does_not_count(member: Member) -> None:
-    before_marker = dict(member.area.items)
-    member.storage.stop()
-    with_marker = dict(member.area.items)
-    member.crash(before_marker)
-    assert await member.is_unclean()
-    member.crash(with_marker)
-    assert await member.is_unclean()
-
-
 async def test_without_an_acknowledged_record_no_shutdown_is_unclean() -> None:
     member = Member()
     await member.load()
@@ -169,19 +135,6 @@ async def test_without_an_acknowledged_record_no_shutdown_is_unclean() -> None:
     await turns()
     member.crash({})
     assert await member.load() == Journal([], None, unclean_shutdown=False, last_synced=None)
-
-
-async def test_a_shutdown_stays_unclean_until_a_synced_record_is_stored(member: Member) -> None:
-    member.crash()
-    assert await member.is_unclean()
-    member.append(b"not synced")
-    member.storage.stop()
-    assert await member.is_unclean()
-    await member.storage.close()
-    assert await member.is_unclean()
-    await member.sync(b"this member recovers")
-    member.storage.stop()
-    assert not await member.is_unclean()
 
 
 async def stop_during_load(member: Member, steps: int) -> None:

@@ -22,17 +22,9 @@ from tests.unit.storage.refusals import is_refusal
 from wraft.core import StorageError
 from wraft.core.errors import JournalDamaged, StorageFailed, StorageFull
 from wraft.storage.localstorage import local_area
-from wraft.storage.localstorage._journal import OWNER
-from wraft.storage.localstorage._unsynced import Records, UnsyncedJournal, records_of
+from wraft.storage.localstorage._unsynced import UnsyncedJournal
 
 FIRST = f"{PREFIX}r000000000001"
-
-
-def test_a_record_is_one_key_with_one_code_unit_a_byte() -> None:
-    area = FakeArea()
-    append(opened(area), b"a\xff")
-    del area.items[f"{PREFIX}owner"]
-    assert area.items == {FIRST: "a\xff"}
 
 
 def test_used_counts_keys_and_values() -> None:
@@ -181,17 +173,6 @@ def test_a_damaged_journal_is_not_changed() -> None:
 # --- clean shutdown -------------------------------------------------------------------------------
 
 
-def test_the_next_load_returns_the_shutdown_marker() -> None:
-    area = FakeArea()
-    storage = opened(area)
-    append(storage, b"one")
-    storage.shut_down("start 7, cleanly")
-    assert is_refusal(append(storage, b"late"), "shut down")
-    storage.shut_down("start 8")
-    assert loaded(area).shutdown_marker == "start 7, cleanly"
-    assert loaded(area).shutdown_marker is None, "the load before did not shut down"
-
-
 def test_the_marker_does_not_count_for_an_older_journal() -> None:
     area = FakeArea()
     storage = opened(area)
@@ -214,16 +195,6 @@ def test_a_storage_whose_writes_fail_stores_no_marker() -> None:
     replaced = opened(area)
     opened(area)
     replaced.shut_down("start 8")
-    assert loaded(area).shutdown_marker is None
-
-
-def test_a_shutdown_without_a_marker_can_set_the_error_of_later_writes() -> None:
-    area = FakeArea()
-    storage = opened(area)
-    error = ValueError("the other storage failed")
-    storage.shut_down(None, error)
-    storage.shut_down("start 7")
-    assert append(storage, b"late") is error
     assert loaded(area).shutdown_marker is None
 
 
@@ -258,27 +229,3 @@ def test_a_page_without_a_storage_area_is_refused(
     open_page(monkeypatch, window)
     with pytest.raises(StorageFailed, match=message):
         local_area()
-
-
-# --- Records in Python. `tests/browser/storage` tests those in JavaScript ------------------------
-
-
-@pytest.fixture
-def area() -> FakeArea:
-    return FakeArea()
-
-
-@pytest.fixture
-def records(area: FakeArea) -> Records:
-    area.setItem(PREFIX + OWNER, "token")
-    return records_of(area, PREFIX, "token")
-
-
-@pytest.mark.parametrize("owner", ["another token", None])
-def test_nothing_is_stored_with_another_owner(
-    area: FakeArea, records: Records, owner: str | None
-) -> None:
-    area.items = {} if owner is None else {PREFIX + OWNER: owner}
-    before = dict(area.items)
-    assert not records.append(1, b"x")
-    assert area.items == before

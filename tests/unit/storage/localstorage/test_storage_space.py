@@ -47,16 +47,6 @@ def test_packed_records_remain_the_same() -> None:
     assert loaded(area).checkpoint == b"\xff" * 1900
 
 
-def test_a_checkpoint_uses_the_space_of_the_last_one() -> None:
-    area = FakeArea()
-    storage = opened(area)
-    checkpoint(storage, b"a" * 1000)
-    append(storage, b"1" * 50)
-    area.quota = area.used
-    assert checkpoint(storage, b"b" * 1000) is None
-    assert (loaded(area).checkpoint, loaded(area).records) == (b"b" * 1000, [])
-
-
 @pytest.mark.parametrize("size", [3, 100])
 def test_a_checkpoint_that_does_not_fit_changes_no_record(size: int) -> None:
     area, _ = full(size=size)

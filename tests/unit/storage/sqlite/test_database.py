@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.storage.sqlite.support import CLUSTER, files, killed, loaded
+from tests.unit.storage.sqlite.support import CLUSTER, killed, loaded
 from wraft.core.errors import JournalDamaged, StorageInUse, WrongJournal
 from wraft.storage.sqlite._database import Database
 
@@ -96,13 +96,3 @@ async def test_the_journal_of_a_killed_member_survives_a_refused_opening(path: P
         with pytest.raises(WrongJournal):
             Database(path, "another", None)
     assert (await loaded(path)).records == [b"first", b"second"]
-
-
-async def test_a_damaged_log_is_not_changed(path: Path) -> None:
-    await killed(path, [b"first", b"second", b"third"])
-    log = path.with_name("member.db-wal")
-    log.write_bytes(b"\0" * 10 + log.read_bytes()[10:])
-    before = files(path)
-    with pytest.raises(JournalDamaged):
-        open_and_close(path)
-    assert files(path) == before

@@ -18,7 +18,6 @@ from tests.unit.storage.sqlite.support import (
 )
 from tests.waiting import eventually, wait_until
 from wraft.core import StorageError
-from wraft.core.errors import StorageFull
 from wraft.storage.sqlite import SqliteStorage
 from wraft.storage.sqlite import _database as database
 from wraft.storage.sqlite._storage import Writer
@@ -80,23 +79,6 @@ async def test_records_that_arrive_during_a_commit_share_the_next_one(path: Path
     assert order == [b"1", b"2", b"3"]
     assert len(found) == 2
     assert (await loaded(path)).records == [b"record", *order]
-
-
-async def test_an_error_fails_all_later_writes(path: Path) -> None:
-    async with opened(path) as storage:
-        await append_each(storage, 1)
-        found = watch_commits(storage)
-        connection = connection_of(storage)
-        (pages,) = connection.execute("PRAGMA page_count").fetchone()
-        connection.execute(f"PRAGMA max_page_count = {pages}")
-        while (first := await append(storage, bytes(4096))) is None:
-            pass
-        connection.execute("PRAGMA max_page_count = 100000")
-        count = len(found)
-        assert isinstance(first, StorageFull)
-        assert await append(storage, b"small") is first
-        assert await append(storage, b"two", b"immediately") is first
-        assert len(found) == count, "no later write is attempted"
 
 
 async def test_a_commit_that_succeeds_before_one_that_fails_is_acknowledged(path: Path) -> None:

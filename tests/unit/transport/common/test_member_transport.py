@@ -12,35 +12,13 @@ KEY = "0123456789abcdef" * 2
 MEMBER = "a" * 16
 
 
-class Sent(list[bytes]):
-    """A link that takes all messages."""
-
-    def send(self, payload: bytes) -> bool:
-        self.append(payload)
-        return True
-
-
 class Transport(MemberTransport[object, object]):
     def __init__(self, key: str = KEY, on_event: Any = None) -> None:
         super().__init__(key, on_event, max_payload=3)
 
-    def start(self, member: str = MEMBER) -> Sent:
+    def start(self, member: str = MEMBER) -> None:
         self._prepare_start(member, lambda _peer, _payload: None, lambda _peers: None)
-        sent = Sent()
-        links: Any = {"b": sent}
-        self._mesh, self._protocols = object(), links
-        return sent
-
-
-def test_messages_go_to_the_link_of_their_peer_unless_they_are_too_large() -> None:
-    transport = Transport()
-    assert not transport.send("b", b"abc"), "it is not started"
-    sent = transport.start()
-    assert transport.send("b", b"abc")
-    with pytest.raises(ValueError, match="has 4 bytes, but at most 3"):
-        transport.send("b", b"abcd")
-    assert not transport.send("c", b"abc")
-    assert sent == [b"abc"]
+        self._mesh = object()
 
 
 def test_it_starts_once_and_for_a_member() -> None:

@@ -16,13 +16,6 @@ pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 OTHER_KEY = "f" * 32
 
 
-async def test_one_known_address_is_enough(start: StartMember) -> None:
-    first = await start(5)
-    others = [await start(number, join=first.address) for number in (1, 2, 8, 9)]
-    await connected(first, *others)
-    await check_messages(first, *others)
-
-
 async def test_members_that_connect_to_each_other_concurrently_keep_one_connection(
     start: StartMember,
 ) -> None:

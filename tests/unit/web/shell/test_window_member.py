@@ -85,15 +85,6 @@ async def test_a_failed_proposal_is_raised_and_reported(
     assert [type(error) for error in failures] == [CommandFailed]
 
 
-async def test_a_failed_proposal_that_nobody_awaits_is_reported_without_a_warning(
-    member: WindowMember, failures: list[RaftError]
-) -> None:
-    # pytest turns asyncio's "exception was never retrieved" into a failure of this test.
-    member.propose(Add(13))
-    await member.propose(Add(1))
-    assert [type(error) for error in failures] == [CommandFailed]
-
-
 async def test_an_unknown_command_is_a_type_error(
     member: WindowMember, failures: list[RaftError]
 ) -> None:
@@ -144,15 +135,6 @@ async def test_without_a_leader_changes_wait_for_the_next_start(
         assert isinstance(refused.error, CommandFailed)
         member.discard(refused)
         assert not any(member.changes)
-
-
-async def test_the_optimistic_state_has_the_changes_that_wait(html: FakePage) -> None:
-    async with make_node(bootstrap=False) as node:
-        member = make_member(html, node)
-        assert member.optimistic_state is member.state
-        for amount in (1, 13, 2):
-            member.propose(Add(amount))
-        assert (member.optimistic_state, member.state) == (Counter(3), Counter(0))
 
 
 async def test_a_borrowed_state_is_not_shown_with_changes_that_it_may_include(

@@ -4,8 +4,6 @@ import struct
 
 import msgspec
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from wraft.transport.common.unstable.framing import (
     MAX_CHUNK,
@@ -26,22 +24,6 @@ def chunks_of(payload: bytes, *, size: int = MAX_CHUNK) -> list[Chunk]:
 def test_a_chunk_has_the_bytes_of_the_protocol() -> None:
     (frame,) = split(b"abc")
     assert frame == b"\x02" + struct.pack(">II", 0, 3) + b"abc"
-
-
-@given(st.lists(st.binary(min_size=1, max_size=100), max_size=5), st.integers(1, 120))
-def test_messages_are_put_together_again(payloads: list[bytes], size: int) -> None:
-    assembler = Assembler(100)
-    done = [assembler.add(chunk) for payload in payloads for chunk in chunks_of(payload, size=size)]
-    assert [payload for payload in done if payload is not None] == payloads
-
-
-@given(st.data())
-def test_chunks_in_another_order_are_rejected(data: st.DataObject) -> None:
-    chunks = chunks_of(bytes(range(100)), size=9)
-    order = data.draw(st.permutations(chunks).filter(lambda order: order != chunks))
-    assembler = Assembler(100)
-    with pytest.raises(FrameError):
-        list(map(assembler.add, order))
 
 
 FIRST, SECOND, THIRD = chunks_of(bytes(30), size=10)

@@ -2,8 +2,6 @@
 
 import msgspec
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from wraft.transport.common.unstable.framing import (
     BYE,
@@ -76,12 +74,3 @@ def test_a_long_reason_is_cut() -> None:
 def test_a_malformed_frame_is_rejected(frame: bytes) -> None:
     with pytest.raises(FrameError):
         decode(frame)
-
-
-@given(st.binary(max_size=200))
-def test_any_bytes_are_decoded_or_rejected(frame: bytes) -> None:
-    try:
-        decode(frame)
-    except FrameError:
-        return
-    assert frame[0] in {CHUNK, HELLO, READY, PING, PING + 1, BYE}

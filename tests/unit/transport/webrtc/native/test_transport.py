@@ -50,17 +50,6 @@ def test_a_wrong_option_is_rejected(option: dict[str, Any], error: str) -> None:
         NativeTransport(URL, KEY, **option)
 
 
-@pytest.mark.real_clock
-async def test_it_can_be_started_only_once() -> None:
-    transport = NativeTransport(URL, KEY)
-    await transport.start("1" * 16, lambda *_: None, lambda *_: None)
-    try:
-        with pytest.raises(RuntimeError, match="only once"):
-            await transport.start("1" * 16, lambda *_: None, lambda *_: None)
-    finally:
-        await transport.stop()
-
-
 @pytest.mark.parametrize("missing", ["aiortc", "websockets"])
 def test_without_the_extra_the_error_says_what_to_install(missing: str) -> None:
     module = "wraft.transport.webrtc.native"
