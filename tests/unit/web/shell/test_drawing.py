@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from wraft.web._shell.document import MIN_INTERVAL, DrawScheduler
+from wraft.web._shell.document import FRAME, MIN_INTERVAL, DrawScheduler
 from wraft.web._shell.window_member import SLOW_AFTER, PendingChanges
 
 
@@ -61,7 +61,8 @@ def test_a_constant_change_is_drawn_at_the_minimum_interval(window: Window) -> N
     for _ in range(1000):
         window.scheduler.request()
         window.wait(0.001)
-    intervals = [after - before for before, after in pairwise(window.drawn)]
+    first, *intervals = [after - before for before, after in pairwise(window.drawn)]
+    assert first == pytest.approx(FRAME, abs=0.002)
     assert min(intervals) >= MIN_INTERVAL - 1e-9
     assert len(window.drawn) == pytest.approx(1 / MIN_INTERVAL, abs=1)
 

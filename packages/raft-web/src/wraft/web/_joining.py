@@ -43,7 +43,7 @@ class JoinedRoom(Room[T_co], Protocol[T_co]):
     def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
         """Call `callback` now, and whenever the state, the people, `saving` or `error` change.
 
-        It is called at most 20 times a second.
+        It is called at most about 20 times a second.
 
         :returns: a function that ends the subscription
         """

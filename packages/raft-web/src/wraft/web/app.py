@@ -293,5 +293,5 @@ class Page(Protocol):
     def refresh(self) -> None:
         """Update the app after a change to the state, the route, the status or the people.
 
-        Called at most 20 times a second.
+        Called at most about 20 times a second.
         """

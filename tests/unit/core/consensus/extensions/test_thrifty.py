@@ -44,6 +44,14 @@ def test_the_only_voter_sends_to_its_learners_in_batches() -> None:
     assert replicated(member.out) == {"b": [[3]]}
 
 
+def test_only_the_first_commit_after_a_pause_is_announced_immediately() -> None:
+    member = leader("ab")
+    member.step(after=HEARTBEAT)
+    for messages in 1, 0, 0:
+        propose(member)
+        assert len(member.accept("b").sends) == messages
+
+
 def test_a_cluster_of_two_has_nobody_to_delay() -> None:
     member = leader("ab")
     assert propose(member) == {"b": [[5]]}

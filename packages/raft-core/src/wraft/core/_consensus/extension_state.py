@@ -165,6 +165,7 @@ class FastQuorum(Struct):
     )
     own_time: ResponseTime = field(default_factory=ResponseTime)
     """How long this leader takes from an append until the entry is durable."""
+    committed_at: float = -inf
     sent_to_all: Index = 0
     """No entry up to this index is being held back."""
     lacks_round: frozenset[NodeId] = frozenset()

@@ -22,7 +22,8 @@ that one late heartbeat does not cause a timeout.
 
 COMMIT_NOTICE_DELAY: Final = 0.005
 """How many seconds a leader waits to piggyback a new commit index, before it sends a message just
-for that. A thrifty leader waits as long as it holds back entries.
+for that. A thrifty leader waits as long as it holds back entries, which people would notice, so it
+announces the first commit after a pause immediately.
 """
 
 _MATCH_INDEX: Final = attrgetter("match_index")
@@ -75,6 +76,10 @@ def advance_commit(raft: RaftState, leadership: Leadership) -> None:
             leadership.reconsider = True
         raft.commit_index = index
         leadership.notice_deadline = raft.now + (raft.config.thrifty_delay or COMMIT_NOTICE_DELAY)
+        if (fast := leadership.thrifty) is not None:
+            if raft.now - fast.committed_at > raft.config.heartbeat_interval:
+                leadership.notice_deadline = raft.now
+            fast.committed_at = raft.now
 
 
 # --- connections --------------------------------------------------------------------------------

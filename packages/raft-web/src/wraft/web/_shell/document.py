@@ -33,8 +33,9 @@ Screen = Literal["loading", "overview", "opening", "running", "error"]
 Region = Literal["overview", "opening", "messages", "old-version", "bar"]
 
 MIN_INTERVAL: Final = 0.05
-"""Minimum seconds between redraws. Under load every write changes something, and redrawing 60 times
-a second would take a fifth of the CPU."""
+"""Seconds between redraws under load, when 60 a second would take a fifth of the CPU."""
+FRAME: Final = 0.016
+"""Seconds between the first two redraws after a pause, because one action often causes both."""
 
 _MAX_FILE_NAME: Final = 40  # characters
 
@@ -281,13 +282,13 @@ class DrawScheduler:
         self._is_hidden = is_hidden
         self._loop = loop
         self._requested = False
-        self._drawn_at = loop.time() - MIN_INTERVAL
+        self._next_draw = loop.time() - MIN_INTERVAL
 
     def request(self) -> None:
         """Draw soon. In a hidden window nothing is drawn before `flush`."""
         if not self._requested:
             self._requested = True
-            rest = self._drawn_at + MIN_INTERVAL - self._loop.time()
+            rest = self._next_draw - self._loop.time()
             self._loop.call_later(max(0.0, rest), self._on_time)
 
     def cancel(self) -> None:
@@ -305,5 +306,6 @@ class DrawScheduler:
 
     def _draw_now(self) -> None:
         self._requested = False
-        self._drawn_at = self._loop.time()
+        now = self._loop.time()
+        self._next_draw = now + (FRAME if now - MIN_INTERVAL >= self._next_draw else MIN_INTERVAL)
         self._draw()
