@@ -24,7 +24,7 @@ LOOP = processes.install()
 from tests.product.story import Story  # noqa: E402  (they bind the clocks on import)
 from tests.product.virtual.world import VirtualWorld  # noqa: E402
 
-_MEMORY = "/dev/shm" if Path("/dev/shm").is_dir() else None  # where fsync is free
+MEMORY = "/dev/shm" if Path("/dev/shm").is_dir() else None  # where fsync is free
 
 
 class Outcome(NamedTuple):
@@ -40,7 +40,7 @@ class Outcome(NamedTuple):
 def run(plan: Plan) -> Outcome:
     """Run a plan. A process can do this only once."""
     promise = evidence = ""
-    with tempfile.TemporaryDirectory(prefix=f"wraft-{os.getpid()}-", dir=_MEMORY) as folder:
+    with tempfile.TemporaryDirectory(prefix=f"wraft-{os.getpid()}-", dir=MEMORY) as folder:
         keeper = Path(folder, "keeper")
         story = Story(plan, VirtualWorld(plan, keeper), keeper)
         try:

@@ -69,6 +69,12 @@ def test_random_plans_break_no_promise() -> None:
     simulate("--seeds", os.environ.get("PRODUCT_SEEDS", "150"))
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("part", ["targets", pytest.param("stability", marks=pytest.mark.nightly)])
+def test_people_do_not_wait_long(part: str) -> None:
+    subprocess.run([sys.executable, "-m", "tests.product.latency", part], cwd=ROOT, check=True)
+
+
 @pytest.mark.parametrize("promise", BUGS)
 def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None:
     compile(planted_bug(promise).source(), promise, "exec")

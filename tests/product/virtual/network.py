@@ -42,6 +42,8 @@ class Endpoint:
             return
         is_slow = "slow" in (one.process.machine.connectivity for one in (self, self.remote))
         latency = RANDOM.uniform(0.2, 0.4) if is_slow else RANDOM.uniform(0.002, 0.02)
+        if lines := [line for one in (self, self.remote) if (line := one.process.machine.line)]:
+            latency = sum(RANDOM.uniform(*line) / 2 for line in lines)
         self._queue.append((time.monotonic() + latency, data))
         if len(self._queue) == 1:
             self._transmit_at(self._queue[0][0])

@@ -28,6 +28,8 @@ class Machine:
 
     def __init__(self) -> None:
         self.connectivity: Connectivity = "online"
+        self.line: tuple[float, float] | None = None
+        """The shortest and the longest round trip to the server, if a test has chosen them."""
         self.clock_error = 0.0
         self.errors: list[str] = []
 

@@ -258,3 +258,16 @@ async def test_an_inspection_names_each_problem_and_joins_no_cluster(room: Room)
 def test_wrong_addresses_are_refused(urls: str | list[str]) -> None:
     with pytest.raises(ValueError, match="urls"):
         NativeKeeperTransport("0" * 32, urls)
+
+
+async def test_a_ping_needs_a_majority_of_the_keepers(room: Room) -> None:
+    keepers = [await room.add_keeper() for _ in range(3)]
+    async with room.visit("ann", bootstrap=True) as ann:
+        await ann.keep()
+        keepers[0].tamper = lambda _: []
+        await ann.transport.ping()
+        for keeper in keepers[:2]:
+            await keeper.stop()
+        await eventually(lambda: sum(one.connected for one in ann.transport.keepers) == 1)
+        with pytest.raises(OperationRefused, match="too few"):
+            await ann.transport.ping()

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import RaftError
 from wraft.transport.keeper import OtherCopy
+from wraft.web._shell.leader_placement import LeaderPlacement
 from wraft.web._shell.page.messages import Question, error_text
 from wraft.web._shell.storage.cluster_store import has_data
 
@@ -36,6 +37,7 @@ class Keeping:
     def __init__(
         self, document: Document, node: Node[Any], transport: KeeperTransport, empty: object
     ) -> None:
+        self.placement = LeaderPlacement(document, node, transport.ping)
         self._document = document
         self._noun = document.settings.noun
         self._node = node

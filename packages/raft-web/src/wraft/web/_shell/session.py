@@ -182,6 +182,8 @@ class Session:
             is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
             self.menu.poll(status, would_fork=is_cut_off or bool(self.new_link.replacement(status)))
         facts = self._facts()
+        if self.keeping is not None and facts.has_pending and not document.is_hidden():
+            self.keeping.placement.poll(status)
         if facts.is_outdated:
             document.request_update(lacks_release=facts.lacks_release)
         if decide(facts) != self._drawn:

@@ -241,6 +241,20 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             for keeper_id, keeper in self._mesh.copies.items()
         }
 
+    async def ping(self) -> None:
+        """Make one round trip to a majority of the keepers, or raise `OperationRefused`."""
+        keepers = self._running().keepers
+        asked = [asyncio.create_task(one.inquire()) for one in keepers if one.info.keeper_id]
+        try:
+            answers = asyncio.as_completed(asked, timeout=self._settings.dead_after)
+            for _ in range(len(keepers) // 2 + 1):
+                await next(answers)
+        except (TimeoutError, StopIteration):
+            raise OperationRefused("too few keepers have answered") from None
+        finally:
+            for task in asked:
+                task.cancel()
+
     def leave(self) -> None:
         """Stop without waiting, as a closing page must. No callback is called afterwards."""
         if self._mesh is not None:
