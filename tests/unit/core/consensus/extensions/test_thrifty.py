@@ -89,6 +89,7 @@ def test_a_member_slower_than_the_heartbeat_interval_is_never_chosen() -> None:
     member = leader()
     for _ in range(60):
         propose(member)
+        member.step(after=DELAY)  # Now both have been sent the entry.
         member.step(after=1.1 * HEARTBEAT)
         acknowledge(member, "b", "c")
     assert fast_quorum(member) == ""

@@ -166,6 +166,7 @@ class FastQuorum(Struct):
     own_time: ResponseTime = field(default_factory=ResponseTime)
     """How long this leader takes from an append until the entry is durable."""
     committed_at: float = -inf
+    """When the commit index last advanced, or the term began."""
     sent_to_all: Index = 0
     """No entry up to this index is being held back."""
     lacks_round: frozenset[NodeId] = frozenset()

@@ -40,7 +40,7 @@ TOLERANCE: Final = 2
 def on_term_start(raft: RaftState, leadership: Leadership) -> None:
     """Start without a quorum."""
     if raft.config.thrifty_delay:
-        leadership.thrifty = FastQuorum()
+        leadership.thrifty = FastQuorum(committed_at=raft.now)
 
 
 def limit_compaction(raft: RaftState, index: Index) -> Index:
