@@ -221,11 +221,12 @@ async def test_if_local_storage_is_full_no_synced_record_is_written(member: Memb
     assert (await member.load()).last_synced == b"first"
 
 
-async def test_a_refused_load_is_a_clean_shutdown(member: Member) -> None:
+async def test_a_full_database_leaves_the_journal_readable_and_clean(member: Member) -> None:
     member.storage.stop()
     member.databases.fail_next = FakeJsError("QuotaExceededError")
-    with pytest.raises(StorageFull):
-        await member.load()
+    assert (await member.load()).last_synced == b"first"
+    member.append(b"second")
+    assert isinstance(member.results[b"second"], StorageFull)
     assert not await member.is_unclean()
 
 

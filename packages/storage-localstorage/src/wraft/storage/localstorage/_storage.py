@@ -30,7 +30,7 @@ from enum import Enum
 from msgspec import Struct
 
 from wraft.core import Journal, StorageError
-from wraft.core.errors import JournalDamaged, StorageInUse
+from wraft.core.errors import JournalDamaged, StorageFull, StorageInUse
 from wraft.storage import indexeddb
 from wraft.storage.indexeddb import Browser, SyncedRecordStore, call_each, synced_name
 from wraft.storage.localstorage import _stored_clusters as stored_clusters
@@ -151,6 +151,9 @@ class LocalStorage:
         self._incarnations = stored.incarnation, incarnation
         try:
             await self._synced.start_incarnation(incarnation)
+        except StorageFull as full:  # The journal can still be read, but every write fails.
+            self._shut_down(full)
+            error = self._journal.error
         except BaseException:
             self._shut_down()
             raise
