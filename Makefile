@@ -192,7 +192,7 @@ bench: python npm browser ## measure writes in browser windows, compared with th
 
 .PHONY: bench-docs
 bench-docs: ## run bench in under five minutes and update the documentation; needs an idle machine
-	@$(MAKE) -s bench BENCH="--browser chromium --rounds 5 --seconds 1 --no-hidden --write-docs"
+	@$(MAKE) -s bench BENCH="--browser chromium --rounds 5 --seconds 1 --warm-up 2 --no-hidden --write-docs $(BENCH)"
 
 .PHONY: bench-core
 bench-core: python ## benchmark the core; BENCH="--json FILE", "--compare FILE", "--help"
@@ -206,6 +206,10 @@ bench-pyodide: python npm ## run a smaller core benchmark under Pyodide in Node.
 .PHONY: bench-servers
 bench-servers: python servers ## compare writes on three processes with PySyncObj and etcd; BENCH="--rounds 9", "--help"
 	@$(BIN)/python -m benchmarks.servers $(BENCH)
+
+.PHONY: bench-partner
+bench-partner: python npm browser ## compare a partner's delay, download and memory with Yjs; BENCH="--site OLD NEW", "--help"
+	@$(BIN)/python -m benchmarks.partner $(BENCH)
 
 .PHONY: bench-members
 bench-members: python ## measure connections, messages and CPU time for 3 to 100 members; BENCH="--help"

@@ -12,6 +12,7 @@ from tempfile import TemporaryDirectory
 from playwright.async_api import BrowserContext, CDPSession, Page, async_playwright
 
 from benchmarks.browser import hidden_window, serving
+from benchmarks.browser.loads import LOCAL_STORAGE
 from benchmarks.browser.processor_time import sum_processes
 from tools.harness.options import number
 from tools.harness.repository import ROOT
@@ -27,11 +28,12 @@ async def measure(site: Path, seconds: float) -> None:
     async with AsyncExitStack() as stack:
         profile = stack.enter_context(TemporaryDirectory(prefix="wraft-idle-"))
         playwright = await stack.enter_async_context(async_playwright())
-        served = await stack.enter_async_context(serving.serve(site))
+        served = stack.enter_context(serving.serve(site))
         pages = await stack.enter_async_context(
             hidden_window.open_windows(playwright, Path(profile))
         )
-        await _form(pages, [address.replace("/bench/", "/todo/") for address in served.bench])
+        addresses = served.bench[LOCAL_STORAGE]
+        await _form(pages, [address.replace("/bench/", "/todo/") for address in addresses])
         session = await _browser(pages[0].context)
         print(f"Each of {len(pages)} idle windows, in percent of a processor:")
         await asyncio.sleep(min(seconds * 2, AFTER_LOADING))

@@ -60,8 +60,8 @@ async def measure(options: Options) -> Results:
     """Measure one browser after the other."""
     site = options.site or build_site(ROOT / "build/bench-site", "apps/bench")
     reports = []
-    with TemporaryDirectory(prefix="wraft-bench-") as profiles:
-        async with async_playwright() as playwright, serving.serve(site) as served:
+    with TemporaryDirectory(prefix="wraft-bench-") as profiles, serving.serve(site) as served:
+        async with async_playwright() as playwright:
             for browser in options.browser or installed(playwright):
                 measurement = Measurement(options, playwright, served, Path(profiles))
                 reports.append(await measurement.run(browser))

@@ -10,8 +10,8 @@ from playwright.async_api import ConsoleMessage, Page
 
 from benchmarks.browser.figures import Run
 from benchmarks.browser.limit import MessageSizes
-from benchmarks.browser.loads import COMMAND_BYTES, Load
-from wraft.transport.common import Durability
+from benchmarks.browser.loads import COMMAND_BYTES, KEEPER, Load, Setup
+from benchmarks.browser.serving import Served
 from wraft.web._shell.page.urls import OVERVIEW
 
 COLLECT_CONNECTIONS = """
@@ -126,31 +126,27 @@ class BenchCluster:
         """How many measurements were repeated because the leader had changed."""
 
     @classmethod
-    async def form(
-        cls,
-        pages: list[Page],
-        addresses: tuple[str, ...],
-        durability: Durability = Durability.BROWSER,
-    ) -> "BenchCluster":
+    async def form(cls, pages: list[Page], served: Served, setup: Setup) -> "BenchCluster":
         """Start a cluster in the first window, and let the others join it."""
-        cluster = cls(pages, [])
+        cluster, addresses = cls(pages, []), served.bench[setup]
         for page in pages:
             page.on("console", cluster._on_console)
             page.on("pageerror", lambda error: cluster._errors.append(str(error)))
             await page.add_init_script(COLLECT_CONNECTIONS)
         first, *others = pages
         await first.goto(f"{addresses[0]}#{OVERVIEW}")
-        for button in ("options", f"durability-{durability}", "start"):
+        for button in ("options", f"durability-{setup.durability}", "start"):
             await first.get_by_test_id(button).click()
         await _wait_for(first, "running")
         key = first.url.partition("#")[2]
         for page, address in zip(others, addresses[1:], strict=True):
             await page.goto(f"{address}#{key}", wait_until="commit")
+        settled = "if a keeper fails" if setup == KEEPER else "any one may fail"
         for page in pages:
             await _wait_for(page, "running")
             await page.wait_for_function("globalThis.bench !== undefined")
             await page.evaluate("bench.pictures(false)")  # the limit draws nothing either
-            safe = page.get_by_test_id("fault-tolerance").get_by_text("any one may fail")
+            safe = page.get_by_test_id("fault-tolerance").get_by_text(settled)
             await safe.wait_for(state="attached")
         await cluster.find_leader()
         return cluster
@@ -226,7 +222,7 @@ class BenchCluster:
             "plan => bench.run(plan)", msgspec.json.encode(plan).decode()
         )
         result = msgspec.json.decode(text, type=Result)
-        if result.environment.durability != load.durability:
+        if result.environment.durability != load.setup.durability:
             raise ClusterFailed(f"{load.name}: the cluster has another durability")
         if error := result.error:
             raise ClusterFailed(f"{load.name}: {error}")

@@ -10,7 +10,6 @@ from msgspec.structs import astuple
 # Names of systems. They are stored in results, so they must stay as they are.
 OURS: Final = "ours"
 LIMIT: Final = "limit"
-THRIFTY: Final = "limit, thrifty"
 VISIBLE: Final = "ours, all in sight"
 HIDDEN: Final = "ours, leader hidden"
 

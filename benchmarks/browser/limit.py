@@ -50,16 +50,13 @@ class Limit:
             await pages[one].evaluate("([at, sdp]) => limit.accept(at, sdp)", [its, answer])
         return cls(pages)
 
-    async def run(
-        self, load: Load, sizes: MessageSizes, seconds: float, *, thrifty: bool = False
-    ) -> Run:
-        """Run a load of writes.
+    async def run(self, load: Load, sizes: MessageSizes, seconds: float) -> Run:
+        """Run a load of writes. Like ours, it delays and batches the messages to one follower.
 
-        :param thrifty: delay and batch the messages to one of the followers
         :raises RuntimeError: a counted write was not stored in two windows
         """
         rounded = {name: max(round(size), MIN_MESSAGE) for name, size in asdict(sizes).items()}
-        mode = {"batch": load.batch, "thrifty": thrifty, "durability": load.durability}
+        mode = {"batch": load.batch, "durability": load.setup.durability}
         for page in self._pages:
             await page.evaluate("settings => limit.prepare(settings)", rounded | mode)
         plan = {
@@ -77,8 +74,8 @@ class Limit:
     async def _check(self, messages: int, size: int) -> None:
         """Check that the leader and one follower have stored each message.
 
-        A follower may have more records, from late messages of the previous run. If thrifty,
-        only one has a record for each message. It may be behind, while the other one answers.
+        A follower may have more records, from late messages of the previous run.
+        Only one has a record for each message. It may be behind, while the other one answers.
         """
         end = time.monotonic() + CATCH_UP_SECONDS
         while True:

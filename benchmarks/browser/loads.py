@@ -4,12 +4,25 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.transport.common import Durability
+from wraft.transport.common import Durability, Kind
 
 COMMAND_BYTES: Final = 60
 MANY: Final = 256
 BATCH: Final = 128
 """Writes per message of the limit, when many are outstanding."""
+
+
+class Setup(Struct, frozen=True):
+    """Where a cluster stores its data."""
+
+    durability: Durability
+    kind: Kind = Kind.DEVICES
+
+
+LOCAL_STORAGE: Final = Setup(Durability.BROWSER)
+INDEXED_DB: Final = Setup(Durability.DISK)
+KEEPER: Final = Setup(Durability.DISK, Kind.KEPT)
+SETUPS: Final = (LOCAL_STORAGE, INDEXED_DB, KEEPER)
 
 
 class Load(Struct, frozen=True):
@@ -22,12 +35,12 @@ class Load(Struct, frozen=True):
     """The share of operations that are reads, 0 to 1."""
     bulk: bool = False
     """Ours proposes each `batch` in one call."""
-    durability: Durability = Durability.BROWSER
+    setup: Setup = LOCAL_STORAGE
 
     @property
     def has_limit(self) -> bool:
-        """Whether the limit can run it. The limit has no reads, and always sends in bulk."""
-        return not self.reads and not self.bulk
+        """Whether the limit can run it. It has no reads or keeper, and always sends in bulk."""
+        return not self.reads and not self.bulk and self.setup != KEEPER
 
     @property
     def batch(self) -> int:
@@ -42,9 +55,12 @@ MANY_WRITES: Final = Load("256, leader", MANY)
 MANY_FOLLOWER: Final = Load("256, follower", MANY, follower=True)
 MANY_MIXED: Final = Load("256, half reads", MANY, reads=0.5)
 MANY_IN_BULK: Final = Load("256, propose_many", MANY, bulk=True)
-ONE_DISK: Final = Load("one, IndexedDB", 1, durability=Durability.DISK)
-MANY_DISK: Final = Load("256, IndexedDB", MANY, durability=Durability.DISK)
+ONE_DISK: Final = Load("one, IndexedDB", 1, setup=INDEXED_DB)
+MANY_DISK: Final = Load("256, IndexedDB", MANY, setup=INDEXED_DB)
+ONE_KEPT: Final = Load("one, keeper", 1, setup=KEEPER)
+MANY_KEPT: Final = Load("256, keeper", MANY, setup=KEEPER)
 
-LOADS: Final = (ONE, ONE_FOLLOWER, ONE_MIXED, MANY_WRITES, MANY_IN_BULK, MANY_FOLLOWER, MANY_MIXED)
-"""Those of a cluster that stores in localStorage."""
-DISK_LOADS: Final = (ONE_DISK, MANY_DISK)
+LOADS: Final = (
+    *(ONE, ONE_FOLLOWER, ONE_MIXED, ONE_DISK, ONE_KEPT),
+    *(MANY_WRITES, MANY_IN_BULK, MANY_FOLLOWER, MANY_MIXED, MANY_DISK, MANY_KEPT),
+)

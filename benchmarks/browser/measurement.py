@@ -15,14 +15,13 @@ from benchmarks.browser.bench_cluster import BenchCluster
 from benchmarks.browser.browsers import contexts, version_of
 from benchmarks.browser.figures import Figure
 from benchmarks.browser.limit import Limit
-from benchmarks.browser.loads import DISK_LOADS, LOADS
+from benchmarks.browser.loads import LOCAL_STORAGE, SETUPS
 from benchmarks.browser.processor_time import ProcessorMeter
 from benchmarks.browser.report import Machine, Report
 from benchmarks.browser.rounds import Comparison, Plan
 from benchmarks.browser.serving import Served
 from benchmarks.browser.sustained import sustain
 from tools.harness.repository import revision
-from wraft.transport.common import Durability
 
 
 class Options(Namespace):
@@ -74,22 +73,19 @@ class Measurement:
         async with contexts(
             self._playwright, browser, self._profiles, separate=options.separate
         ) as windows:
-            say(f"{browser}: starting three windows")
-            pages = [await each.new_page() for each in windows]
-            cluster = await BenchCluster.form(pages, self._served.bench)
+            clusters = {}
+            for setup in SETUPS:
+                say(f"{browser}: starting three windows ({setup.kind}, {setup.durability})")
+                pages = [await each.new_page() for each in windows]
+                clusters[setup] = await BenchCluster.form(pages, self._served, setup)
             limit = await Limit.open(
                 [await each.new_page() for each in windows], self._served.limit
             )
             meter = await ProcessorMeter.connect(windows)
             comparison = Comparison(plan, limit, meter)
-            await comparison.measure(cluster, LOADS, say)
+            await comparison.measure(clusters, say)
+            cluster = clusters[LOCAL_STORAGE]
             sustained = await sustain(cluster, options.sustain, say) if options.sustain else None
-            say("starting three windows that store in IndexedDB")
-            for page in pages:
-                await page.close()
-            pages = [await each.new_page() for each in windows]
-            on_disk = await BenchCluster.form(pages, self._served.bench, Durability.DISK)
-            await comparison.measure(on_disk, DISK_LOADS, say)
             return Report(
                 Machine(version_of(windows), platform.platform(), os.cpu_count() or 1),
                 datetime.now(UTC).date().isoformat(),
@@ -97,7 +93,7 @@ class Measurement:
                 plan.rounds,
                 plan.seconds,
                 options.separate,
-                cluster.elections + on_disk.elections,
+                sum(each.elections for each in clusters.values()),
                 comparison.sizes,
                 comparison.figures(),
                 sustained=sustained,
@@ -110,7 +106,7 @@ class Measurement:
             return reason
         say("starting three windows on an X display")
         async with hidden_window.open_windows(self._playwright, self._profiles / "hidden") as pages:
-            cluster = await BenchCluster.form(pages, self._served.bench)
+            cluster = await BenchCluster.form(pages, self._served, LOCAL_STORAGE)
             rounds = max(options.rounds // 2, 1)
             return await hidden_window.measure(
                 cluster, rounds, options.seconds, options.warm_up, say

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from html import escape
 from typing import Final, NamedTuple
 
-from benchmarks.browser.figures import LIMIT, OURS, THRIFTY, Figure
+from benchmarks.browser.figures import LIMIT, OURS, Figure
 from benchmarks.browser.report import Report
 from benchmarks.browser.sustained import Stretch
 
@@ -14,7 +14,7 @@ HEIGHT: Final = 240
 """The height of the bars."""
 MARGIN: Final = 56
 GAP: Final = 64
-COLOURS: Final = {LIMIT: "#b8bec8", THRIFTY: "#dde1e8", OURS: "#2f6fd0"}
+COLOURS: Final = {LIMIT: "#b8bec8", OURS: "#2f6fd0"}
 STEPS: Final = 4
 """The number of lines in the grid."""
 
@@ -122,7 +122,7 @@ def _legend(left: float, y: float) -> Iterable[str]:
     yield _text(
         left,
         y + 10,
-        "whiskers: all rounds; numbers: ours / thrifty limit, with reads / writes only",
+        "whiskers: all rounds; numbers: ours / limit, with reads / writes only",
         colour="#5b6472",
     )
 

@@ -8,7 +8,6 @@ from benchmarks.browser.figures import Figure
 from benchmarks.browser.limit import MessageSizes
 from benchmarks.browser.loads import COMMAND_BYTES
 from benchmarks.browser.sustained import QUOTA, Sustained
-from benchmarks.browser.targets import Target, targets
 
 
 class Machine(Struct, frozen=True):
@@ -38,11 +37,6 @@ class Report(Struct, frozen=True):
     hidden: list[Figure] | str = ""
     """The figures with the leader's window hidden, or the reason why there are none."""
     sustained: Sustained | None = None
-
-    def targets(self) -> list[Target]:
-        """Return the targets with their values."""
-        hidden = self.hidden if isinstance(self.hidden, list) else []
-        return targets(self.figures, hidden, self.sustained)
 
     @property
     def browser(self) -> str:
@@ -87,8 +81,7 @@ def _table(report: Report, before: Report | None) -> str:
         lines += _figures(report.hidden, known)
     if report.sustained is not None:
         lines += ["", sustained_line(report.sustained)]
-    lines += [*_costs_by_process(report.figures), "", "targets"]
-    lines += [f"  {_mark(each):8}{each.name:46}{target_text(each)}" for each in report.targets()]
+    lines += _costs_by_process(report.figures)
     return "\n".join(lines)
 
 
@@ -170,17 +163,6 @@ def _ratio(ratio: float | None) -> str:
     return "" if ratio is None else f"{ratio:.2f}"
 
 
-def _mark(target: Target) -> str:
-    return {True: "met", False: "MISSED", None: "-"}[target.met]
-
-
-def target_text(target: Target) -> str:
-    """Return the value and the bound of a target."""
-    bound = f"{'at most' if target.at_most else 'at least'} {target.bound:g}{target.unit}"
-    value = "not measured" if target.value is None else f"{target.value:.2f}{target.unit}"
-    return f"{value}, target {bound}"
-
-
 def sustained_line(sustained: Sustained) -> str:
     """Summarize a sustained run in one line."""
     minutes = sustained.stretches[-1].seconds / 60
@@ -200,7 +182,7 @@ def sustained_line(sustained: Sustained) -> str:
 
 NOTES = """\
 "us CPU" is the processor time of all browser processes per operation. "ratio" divides the rate by
-that of the thrifty limit; for half reads by that of writes only; for a hidden window by that of a
+that of the limit; for half reads by that of writes only; for a hidden window by that of a
 visible one. "by CPU" compares processor time instead, which a busy machine affects less; above 1
 is cheaper."""
 

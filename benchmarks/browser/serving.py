@@ -1,16 +1,17 @@
-"""Serves the site of the bench app with an introducer, and the pages of the limit.
+"""Serves the site of the bench app with an introducer and a keeper, and the pages of the limit.
 
-The limit has the same hosts but another port, so its pages are other origins, with other storage.
+Each cluster has its own port, so its pages are separate origins, with separate storage.
 """
 
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
-from tools.harness.introducer import introducer_url
-from tools.harness.site import HOST, member_hosts, serve_folder
-from wraft import introducer
+from benchmarks.browser.loads import KEEPER, SETUPS, Setup
+from tools.harness.introducer import IntroducerProcess
+from tools.harness.site import member_hosts, serve_folder
 from wraft.web._shell.page.settings import site_json
 
 PAGES = Path(__file__).parent / "pages"
@@ -19,20 +20,25 @@ PAGES = Path(__file__).parent / "pages"
 class Served(NamedTuple):
     """The addresses of the pages, one for each window."""
 
-    bench: tuple[str, ...]
+    bench: dict[Setup, tuple[str, ...]]
     limit: tuple[str, ...]
 
 
-@asynccontextmanager
-async def serve(site: Path) -> AsyncIterator[Served]:
+@contextmanager
+def serve(site: Path) -> Iterator[Served]:
     """Serve a built site with the bench app, and the limit, during the block."""
-    files: dict[str, bytes] = {}
-    async with introducer.serve(HOST, 0) as signalling:
-        with serve_folder(site, files) as bench, serve_folder(PAGES) as limit:
-            hosts = member_hosts(bench)
-            url = introducer_url(signalling.port)
-            files["/site.json"] = site_json(url, hosts, len(hosts)).encode()
-            yield Served(
-                tuple(f"http://{host}/bench/" for host in hosts),
-                tuple(f"http://{host}/" for host in member_hosts(limit)),
-            )
+    with TemporaryDirectory(prefix="wraft-keeper-") as copies, ExitStack() as stack:
+        server = IntroducerProcess()
+        stack.callback(server.kill)
+        server.start("--keep", copies)
+
+        def addresses(folder: Path, path: str, files: dict[str, bytes]) -> tuple[str, ...]:
+            port = stack.enter_context(serve_folder(folder, files))
+            return tuple(f"http://{host}{path}" for host in member_hosts(port))
+
+        bench = {}
+        for setup in SETUPS:
+            keepers = [server.page_keeper_url] if setup == KEEPER else []
+            settings = site_json(server.page_url, [], keepers=keepers, kind=setup.kind)
+            bench[setup] = addresses(site, "/bench/", {"/site.json": settings.encode()})
+        yield Served(bench, addresses(PAGES, "/", {}))

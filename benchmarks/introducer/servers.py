@@ -1,7 +1,6 @@
 """The servers that are compared, each in its own process."""
 
 import os
-import shutil
 import socket
 import subprocess
 import sys
@@ -13,6 +12,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from benchmarks import npm
 from benchmarks.introducer.clients import Dialect
 from benchmarks.introducer.dialects import BareRelay, Introducer, PeerJS
 from benchmarks.introducer.report import OURS
@@ -59,22 +59,7 @@ SERVERS: Final = (
 
 def install_peerjs() -> None:
     """Install the PeerJS server with npm, in the versions of its lock file."""
-    source = Path(__file__).parent / "peerjs"
-    lock = "package-lock.json"
-    installed = _PEERJS / lock
-    done = _PEERJS / "node_modules/.package-lock.json"
-    if done.exists() and installed.read_bytes() == (source / lock).read_bytes():
-        return
-    print("== Installing the PeerJS server", file=sys.stderr)
-    _PEERJS.mkdir(parents=True, exist_ok=True)
-    for name in (lock, "package.json"):
-        shutil.copy(source / name, _PEERJS)
-    shutil.copy(ROOT / ".npmrc", _PEERJS)
-    subprocess.run(
-        ["npm", "ci", "--no-progress", "--loglevel=error"],  # noqa: S607  found as in the Makefile
-        cwd=_PEERJS,
-        check=True,
-    )
+    npm.install(Path(__file__).parent / "peerjs", _PEERJS)
 
 
 class Process:

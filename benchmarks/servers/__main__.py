@@ -16,7 +16,7 @@ from contextlib import AbstractAsyncContextManager, AsyncExitStack
 from itertools import count
 from operator import gt
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, mkdtemp
 from typing import Final
 
 import msgspec
@@ -58,22 +58,23 @@ class Plan(msgspec.Struct, frozen=True):
 
 def systems(durability: str, data: Path) -> list[AbstractAsyncContextManager[System]]:
     """Return the systems that can store data like this, ours first."""
-    folders = [data / name for name in ("ours", "PySyncObj", "encrypted", "etcd")]
-    for folder in folders:
-        folder.mkdir()
-    ours, plain, encrypted, etcds = folders
-    if durability == MEMORY:
+
+    def folder() -> Path:
+        return Path(mkdtemp(dir=data))
+
+    if durability == DISK:
         return [
-            members.wraft(None),
-            members.pysyncobj(None),
-            members.pysyncobj(None, encrypted=True),
+            members.wraft(folder()),
+            members.wraft_over_aiortc(folder()),
+            members.wraft_with_client(folder()),
+            *([etcd.etcd(folder())] if etcd.is_installed() else []),
         ]
-    found: list[AbstractAsyncContextManager[System]] = [members.wraft(ours)]
-    if durability == JOURNAL:
-        found += [members.pysyncobj(plain), members.pysyncobj(encrypted, encrypted=True)]
-    if etcd.is_installed():
-        found.append(etcd.etcd(etcds))
-    return found
+    ours, plain, encrypted = (folder() if durability == JOURNAL else None for _ in range(3))
+    return [
+        members.wraft(ours),
+        members.pysyncobj(plain),
+        members.pysyncobj(encrypted, encrypted=True),
+    ]
 
 
 async def run(plan: Plan, disk: Path) -> Report:
@@ -118,8 +119,8 @@ async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> N
 async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) -> None:
     """Measure with so many keys in the state. Our longest pause is that of a snapshot."""
     async with AsyncExitStack() as stack:
-        ours = await stack.enter_async_context(members.wraft(data, coordination=True))
-        started: list[members.Members | etcd.Etcd] = [ours]
+        ours = await stack.enter_async_context(members.wraft_with_client(data))
+        started: list[members.ServingMembers | etcd.Etcd] = [ours]
         if etcd.is_installed():
             started.append(await stack.enter_async_context(etcd.etcd(data)))
         for system in started:

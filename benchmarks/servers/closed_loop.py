@@ -1,9 +1,11 @@
 """A closed loop: each answer starts the next request, until the time is up.
 
-It runs in the member's process and costs less than a microsecond per request.
+It costs less than a microsecond per request.
 """
 
-from collections.abc import Callable
+import asyncio
+from collections.abc import Awaitable, Callable
+from itertools import count
 from time import perf_counter
 from typing import Final, TypeAlias
 
@@ -24,8 +26,26 @@ def stored_items(numbers: range) -> list[tuple[str, str]]:
     return [(f"old {number:07}", f"{number:0100}") for number in numbers]
 
 
+async def run_tasks(load: Load, request: Callable[[int], Awaitable[object]]) -> LoadResult | Failed:
+    """Make one measurement with a task for each outstanding request, as an application would."""
+    numbers, started = count(), perf_counter()
+    latencies: list[float] = []
+
+    async def repeat() -> None:
+        now = perf_counter()
+        while True:
+            await request(next(numbers))
+            before, now = now, perf_counter()
+            latencies.append(now - before)
+            if now >= started + load.seconds:
+                return
+
+    await asyncio.gather(*(repeat() for _ in range(load.outstanding)))
+    return summarize(latencies, perf_counter() - started)
+
+
 class ClosedLoop:
-    """Makes one measurement.
+    """Makes one measurement of a system that answers with callbacks.
 
     :param request: starts the request with a number; it must call `Done` once, now or later
     :param ended: called once, after the last answer and in its thread

@@ -6,11 +6,20 @@ from asyncio.subprocess import PIPE, Process
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
-from secrets import token_hex
+
+from msgspec.structs import replace
 
 from benchmarks.servers import wire
+from benchmarks.servers.closed_loop import item, run_tasks, stored_items
+from benchmarks.servers.report import AIORTC, CLIENT, OURS
 from benchmarks.servers.system import TIMEOUT, MemberFailed, free_addresses, wait_until
 from tools.harness.repository import ROOT
+from wraft import introducer
+from wraft.coordination import Cluster, Put
+from wraft.node import Client
+from wraft.transport.common import Durability, new_key
+
+_WRAFT = "benchmarks.servers.wraft_member"
 
 
 class Members:
@@ -61,10 +70,6 @@ class Members:
             raise MemberFailed(f"{self.name}: {result} is no result")
         return result
 
-    async def fill(self, numbers: range, leader: int) -> None:
-        """Put these keys of `stored_items`."""
-        await self._request(leader, wire.Fill((numbers.start, numbers.stop)))
-
     async def snapshots(self) -> list[int]:
         """Return the last entry in the snapshot of each member."""
         return [status.snapshot_index for status in (await self._statuses()).values()]
@@ -74,14 +79,48 @@ class Members:
         self._processes.pop(member).kill()
 
 
+class ServingMembers(Members):
+    """Members whose load comes from a `Client` in this process, connected to the leader."""
+
+    def __init__(self, processes: list[Process], addresses: tuple[str, ...]) -> None:
+        super().__init__(CLIENT, processes)
+        self._addresses = addresses
+
+    @asynccontextmanager
+    async def _connect(self, member: int) -> AsyncIterator[Cluster]:
+        token = (await self._statuses())[0].token
+        async with Client(self._addresses[member], token, timeout=TIMEOUT) as client:
+            yield Cluster(client)
+
+    async def run(self, load: wire.Load, leader: int) -> wire.LoadResult:
+        """Send a load to the leader."""
+        async with self._connect(leader) as cluster:
+            if load.prefix:
+                result = await run_tasks(load, lambda _: cluster.entries(load.prefix))
+            elif load.reads:
+                result = await run_tasks(load, lambda number: cluster.get(item(number)[0]))
+            else:
+                result = await run_tasks(load, lambda number: cluster.put(*item(number)))
+        if isinstance(result, wire.Failed):
+            raise MemberFailed(f"{self.name}: {result.reason}")
+        return result
+
+    async def fill(self, numbers: range, leader: int) -> None:
+        """Put these keys of `stored_items`, in one transaction."""
+        async with self._connect(leader) as cluster:
+            await cluster.transaction(*(Put(*pair) for pair in stored_items(numbers)))
+
+
 @asynccontextmanager
-async def start_members(name: str, module: str, setups: list[wire.Setup]) -> AsyncIterator[Members]:
-    """Run a process for each setup during the block."""
+async def _cluster(name: str, module: str, first: wire.Setup) -> AsyncIterator[list[Process]]:
+    """Run a process for each address during the block, which begins when they have a leader."""
     async with AsyncExitStack() as stack:
-        processes = [await stack.enter_async_context(_process(module, setup)) for setup in setups]
-        members = Members(name, processes)
-        await wait_until(members.is_ready)
-        yield members
+        processes = [
+            await stack.enter_async_context(_process(module, replace(first, position=position)))
+            for position in range(len(first.addresses))
+        ]
+        await wait_until(Members(name, processes).is_ready)
+        yield processes
 
 
 @asynccontextmanager
@@ -92,38 +131,43 @@ async def _process(module: str, setup: wire.Setup) -> AsyncIterator[Process]:
     try:
         yield process
     finally:
-        if process.stdin is not None and process.returncode is None:
-            process.stdin.close()  # the process stops at the end of its input
-        try:
-            await asyncio.wait_for(process.wait(), 10.0)
-        except TimeoutError:
-            process.kill()
-            await process.wait()
+        if process.returncode is None:
+            process.kill()  # A graceful stop would wait to transfer leadership.
+        await process.wait()
+
+
+def _setup(journal: Path | None) -> wire.Setup:
+    return wire.Setup(0, free_addresses(3), new_key(Durability.DISK), str(journal or ""))
 
 
 @asynccontextmanager
-async def wraft(
-    journal: Path | None, *, patient: bool = True, coordination: bool = False
-) -> AsyncIterator[Members]:
-    """Run three members of this project. `journal` is the folder for their journals."""
-    session = token_hex(16)
-    folder = "" if journal is None else str(journal)
-    addresses = free_addresses(3)
-    setups = [
-        wire.Setup(position, addresses, session, folder, patient, coordination=coordination)
-        for position in range(3)
-    ]
-    async with start_members("ours", "benchmarks.servers.wraft_member", setups) as members:
-        yield members
+async def wraft(journal: Path | None, *, patient: bool = True) -> AsyncIterator[Members]:
+    """Run three members of this project over TCP. `journal` is the folder for their journals."""
+    async with _cluster(OURS, _WRAFT, replace(_setup(journal), patient=patient)) as processes:
+        yield Members(OURS, processes)
+
+
+@asynccontextmanager
+async def wraft_over_aiortc(journal: Path) -> AsyncIterator[Members]:
+    """Run three members that connect over WebRTC, and their introducer."""
+    async with introducer.serve("127.0.0.1", 0) as server:
+        setup = replace(_setup(journal), introducer=f"ws://127.0.0.1:{server.port}/v1")
+        async with _cluster(AIORTC, _WRAFT, setup) as processes:
+            yield Members(AIORTC, processes)
+
+
+@asynccontextmanager
+async def wraft_with_client(journal: Path) -> AsyncIterator[ServingMembers]:
+    """Run three members with the `Coordination` State."""
+    setup = replace(_setup(journal), coordination=True)
+    async with _cluster(CLIENT, _WRAFT, setup) as processes:
+        yield ServingMembers(processes, setup.addresses)
 
 
 @asynccontextmanager
 async def pysyncobj(journal: Path | None, *, encrypted: bool = False) -> AsyncIterator[Members]:
     """Run three members of PySyncObj. `journal` is the folder for their journals."""
-    addresses = free_addresses(3)
-    folder = "" if journal is None else str(journal)
-    password = "secret" if encrypted else ""
-    setups = [wire.Setup(position, addresses, password, folder) for position in range(3)]
+    setup = replace(_setup(journal), session="secret" if encrypted else "")
     name = "PySyncObj, encrypted" if encrypted else "PySyncObj"
-    async with start_members(name, "benchmarks.servers.pysyncobj_member", setups) as members:
-        yield members
+    async with _cluster(name, "benchmarks.servers.pysyncobj_member", setup) as processes:
+        yield Members(name, processes)

@@ -8,6 +8,8 @@ from msgspec import Struct
 from benchmarks.servers.wire import LoadResult
 
 OURS: Final = "ours"
+AIORTC: Final = "ours, aiortc"
+CLIENT: Final = "ours, Client"
 ELECTION: Final = "new leader"
 """The load that is the end of the leader. Its time counts, not its rate."""
 
@@ -69,7 +71,9 @@ class Rounds:
     def _figure(self, load: str, system: str) -> Figure:
         results = self._results[load, system]
         rates = self._rates(load, system)
-        ours = self._rates(load, OURS) if system != OURS else []
+        # etcd is called from another process, so the fair comparison is with our client.
+        reference = CLIENT if (load, CLIENT) in self._results else OURS
+        ours = [] if system.startswith(OURS) else self._rates(load, reference)
         ratios = [our / rate for our, rate in zip(ours, rates, strict=False)]
         return Figure(
             load,
@@ -136,9 +140,9 @@ def _line(figure: Figure, before: float | None) -> str:
 
 
 NOTES: Final = """\
-"ratio": our rate divided by this one, or this one's time by ours. "us CPU": processor time of all
-members per request. "memory" stores nothing, "journal" is never flushed, and "disk" flushes each
-write on a majority. Ours encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends
-them through its log. etcd has a client in another process: a read that needs no other member takes
-0.2 ms. "max ms": the longest pause. The rows with a number of keys use the State `coordination` on
-a disk, and "256 writes" runs until each of our members has taken a snapshot."""
+"ratio": our rate divided by this one, or this one's time by ours. etcd is compared with "ours,
+Client", which calls the `coordination` State from another process; all others call from inside the
+leader. "us CPU": processor time of all members per request. "max ms": the longest pause. "memory"
+stores nothing, "journal" is never flushed, and "disk" flushes each write on a majority. Ours
+encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends them through its log.
+With a number of keys, "256 writes" runs until each of our members has taken a snapshot."""

@@ -20,7 +20,9 @@ class Setup(Struct, frozen=True):
     patient: bool = True
     """Whether to start an election only after seconds, so that a busy machine causes none."""
     coordination: bool = False
-    """Whether the State is `Coordination`, which takes `Fill`. Otherwise it is `KeyValue`."""
+    """Whether the State is `Coordination`, which serves clients."""
+    introducer: str | None = None
+    """With an introducer, members connect over WebRTC instead of TCP."""
 
 
 class GetStatus(Struct, frozen=True, tag=True):
@@ -38,13 +40,6 @@ class Load(Struct, frozen=True, tag=True):
     """Read all keys that begin with this, instead of one."""
 
 
-class Fill(Struct, frozen=True, tag=True):
-    """A request to put the keys of `closed_loop.stored_items`. The reply is a `Status`."""
-
-    numbers: tuple[int, int]
-    """The first one, and the one after the last."""
-
-
 class Stop(Struct, frozen=True, tag=True):
     """A request to stop, without a reply."""
 
@@ -57,6 +52,8 @@ class Status(Struct, frozen=True, tag=True):
     leads: bool
     processor: float
     snapshot_index: int = 0
+    token: str = ""
+    """For clients. Only the first member has it."""
 
 
 class LoadResult(Struct, frozen=True, tag=True):
@@ -77,7 +74,7 @@ class Failed(Struct, frozen=True, tag=True):
     reason: str
 
 
-Request: TypeAlias = GetStatus | Load | Fill | Stop
+Request: TypeAlias = GetStatus | Load | Stop
 Reply: TypeAlias = Status | LoadResult | Failed
 
 encode: Final = msgspec.json.Encoder().encode

@@ -1,114 +1,92 @@
-"""A member of this project: `python -m benchmarks.servers.wraft_member SETUP`."""
+"""A member of this project: `python -m benchmarks.servers.wraft_member SETUP`.
+
+It uses what the README teaches: `@command` with rollback, `await node.propose` and plain asyncio.
+"""
 
 import asyncio
 import time
 from pathlib import Path
 from typing import Any
 
-import uvloop
+from msgspec import Struct
 from msgspec.structs import replace
 
-from benchmarks.cluster import CONFIG, IDS, TIMEOUT
+from benchmarks.cluster import CONFIG, TIMEOUT
 from benchmarks.servers import wire
-from benchmarks.servers.closed_loop import ClosedLoop, Done, item, stored_items
-from wraft import coordination
-from wraft.coordination._state.queries import GetEntries
-from wraft.core import Config, Node, RaftError, Role, Transport
-from wraft.core.interfaces import Storage
-from wraft.core.keyvalue import KeyValue
+from benchmarks.servers.closed_loop import item, run_tasks
+from wraft.coordination import Coordination
+from wraft.core import Config, Context, Node, Role, command
 from wraft.core.memory import MemoryStorage
-from wraft.storage.sqlite import SqliteStorage
-from wraft.transport.tcp import TcpTransport
+from wraft.node import ALL_RIGHTS, Member
 
 QUOTA = 1024**3
 """The largest one: 500,000 keys are a little more than the default."""
 
 
-def make_storage(setup: wire.Setup) -> Storage:
-    """Make the storage that the setup asks for."""
-    if not setup.journal:
-        return MemoryStorage()
-    path = Path(setup.journal) / f"member-{setup.position}.sqlite"
-    return SqliteStorage(path, cluster_name="bench", node_id=IDS[setup.position])
+class Store(Struct):
+    """Maps strings to strings. Unlike `KeyValue`, it does not opt out of rollback."""
+
+    items: dict[str, str] = {}
+
+    @command
+    def put(self, _context: Context, key: str, value: str) -> None:
+        """Set `key` to `value`."""
+        self.items[key] = value
 
 
-def status(node: Node[Any]) -> wire.Status:
+def make_member(setup: wire.Setup) -> Member[Any]:
+    """Make the member that the setup asks for."""
+    return Member(
+        Coordination() if setup.coordination else Store(),
+        setup.session,
+        listen=None if setup.introducer else setup.addresses[setup.position],
+        join=() if setup.introducer else setup.addresses,
+        introducer=setup.introducer,
+        data_directory=Path(setup.journal, f"member-{setup.position}") if setup.journal else None,
+        storage=None if setup.journal else MemoryStorage(),
+        config=replace(CONFIG if setup.patient else Config(), quota_bytes=QUOTA),
+    )
+
+
+def status(node: Node[Any], token: str) -> wire.Status:
     """Return the member's status."""
     found = node.status()
     ready = (
-        len(found.voters) == len(IDS)
+        len(found.voters) == node.config.target_size
         and not found.configuration.outgoing
         and found.leader is not None
     )
     return wire.Status(
-        ready, found.role is Role.LEADER, time.process_time(), found.log.snapshot_index
+        ready, found.role is Role.LEADER, time.process_time(), found.log.snapshot_index, token
     )
 
 
-async def run_load(node: Node[Any], load: wire.Load) -> wire.LoadResult | wire.Failed:
-    """Run a closed loop with `Node.submit` or `Node.submit_read`."""
-    ended: asyncio.Future[wire.LoadResult | wire.Failed] = asyncio.Future()
-    put = KeyValue.put if isinstance(node.state, KeyValue) else coordination.Put
-
-    def write(number: int, done: Done) -> None:
-        def answer(result: object) -> None:
-            done(result if isinstance(result, RaftError) else None)
-
-        node.submit(put(*item(number)), answer, timeout=TIMEOUT)
-
-    def read(number: int, done: Done) -> None:
-        key, _ = item(number)
-
-        def answer(state: KeyValue | coordination.Coordination | RaftError) -> None:
-            if isinstance(state, RaftError):
-                done(state)
-                return
-            if isinstance(state, KeyValue):
-                state.items.get(key)
-            else:
-                GetEntries(load.prefix).answer(state)
-            done(None)
-
-        node.submit_read(answer, timeout=TIMEOUT)
-
-    ClosedLoop(load, read if load.reads else write, ended.set_result).start()
-    return await ended
+async def run_load(node: Node[Store], load: wire.Load) -> wire.LoadResult | wire.Failed:
+    """Run a closed loop with `Node.propose` or `Node.read`."""
+    if load.reads:
+        return await run_tasks(
+            load, lambda n: node.read(lambda store: store.items.get(item(n)[0]), timeout=TIMEOUT)
+        )
+    return await run_tasks(load, lambda n: node.propose(Store.put(*item(n)), timeout=TIMEOUT))
 
 
-async def run_member(setup: wire.Setup, transport: Transport) -> None:
+async def main(setup: wire.Setup) -> None:
     """Run the member and handle requests until the coordinator stops it."""
-    config = CONFIG if setup.patient else Config()
-    state: Any = KeyValue()
-    if setup.coordination:
-        state, config = coordination.Coordination(), replace(config, quota_bytes=QUOTA)
-    node: Node[Any]
-    async with Node(
-        state,
-        node_id=IDS[setup.position],
-        storage=make_storage(setup),
-        transport=transport,
-        config=config,
-        bootstrap=setup.position == 0,
-    ) as node:
+    async with make_member(setup) as member:
+        token = ""
+        if setup.position == 0:
+            await member.init()
+            if setup.coordination:
+                token = await member.tokens.create(ALL_RIGHTS)
         while True:
             match await asyncio.to_thread(wire.next_request):
                 case wire.GetStatus():
-                    wire.reply(status(node))
+                    wire.reply(status(member.node, token))
                 case wire.Load() as load:
-                    wire.reply(await run_load(node, load))
-                case wire.Fill(numbers):
-                    puts = (coordination.Put(*pair) for pair in stored_items(range(*numbers)))
-                    await coordination.Cluster(node).transaction(*puts)
-                    wire.reply(status(node))
+                    wire.reply(await run_load(member.node, load))
                 case wire.Stop():
                     return
 
 
-async def main(setup: wire.Setup) -> None:
-    """Run a member that connects over TCP."""
-    address = setup.addresses[setup.position]
-    await run_member(setup, TcpTransport(setup.session, listen=address, join=setup.addresses))
-
-
 if __name__ == "__main__":
-    uvloop.run(main(wire.read_setup()))
+    asyncio.run(main(wire.read_setup()))

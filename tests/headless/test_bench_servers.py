@@ -7,7 +7,7 @@ import pytest
 
 from benchmarks.servers import etcd
 from benchmarks.servers.__main__ import DURABILITIES, LOADS, main
-from benchmarks.servers.report import ELECTION, Report
+from benchmarks.servers.report import AIORTC, CLIENT, ELECTION, Report
 
 
 @pytest.mark.nightly
@@ -19,10 +19,8 @@ async def test_every_system_is_measured_under_every_load(
     await main([*options, "--data", str(tmp_path), "--json", str(file)])
     report = msgspec.json.decode(file.read_bytes(), type=Report)
     python = {"PySyncObj", "PySyncObj, encrypted"}
-    compared = {"memory": python, "journal": {*python}, "disk": set[str]()}
-    if etcd.is_installed():
-        compared["journal"].add("etcd")
-        compared["disk"].add("etcd")
+    clients = {CLIENT, "etcd"} if etcd.is_installed() else {CLIENT}
+    compared = {"memory": python, "journal": python, "disk": {AIORTC, *clients}}
     expected = {
         (f"{load}, {durability}", system)
         for load in LOADS
@@ -32,7 +30,7 @@ async def test_every_system_is_measured_under_every_load(
     expected |= {
         (f"{load}, 1,000 keys", system)
         for load in ("10 by prefix", "1 write", "256 writes")
-        for system in {"ours"} | compared["disk"]
+        for system in clients
     }
     measured = {(figure.load, figure.system): figure for figure in report.figures}
     assert expected <= set(measured)
@@ -40,7 +38,7 @@ async def test_every_system_is_measured_under_every_load(
     for (_, system), figure in measured.items():
         assert 0 < figure.lowest <= figure.rate <= figure.highest
         assert 0 < figure.p50 <= figure.p99
-        assert (figure.ratio is None) == (system == "ours")
+        assert (figure.ratio is None) == (system in {"ours", AIORTC, CLIENT})
     printed = capsys.readouterr().out
     assert all(load in printed for load, _ in measured)
     left = [path.name for path in tmp_path.iterdir()]  # noqa: ASYNC240 - the event loop has no other work

@@ -18,6 +18,7 @@ PROJECTS = sorted(
     path.parent for glob in ("packages", "apps") for path in ROOT.glob(f"{glob}/*/pyproject.toml")
 )
 LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json"]
+LOCKS += sorted(ROOT.glob("benchmarks/*/*/package-lock.json"))
 
 each_project = pytest.mark.parametrize("project", PROJECTS, ids=lambda path: path.name)
 

@@ -6,7 +6,7 @@
 // elections, no checks. Keys are used again, so the storage does not fill up.
 
 const KEYS = 256;
-const BATCH_DELAY = 25; // milliseconds that messages to one follower wait, if thrifty; as in our pages
+const BATCH_DELAY = 25; // milliseconds that messages to one follower wait, as in our pages
 const PROPOSE = 1, APPEND = 2, ANSWER = 3, DONE = 4; // the first byte; a number of 4 bytes follows
 
 const peers = []; // { channel, connection }, in the order of the windows without this one
@@ -103,8 +103,7 @@ async function accept(position, sdp) {
 let proposeFrame, messageFrame, answerFrame, doneFrame;
 
 // Sets the sizes in bytes and the writes per message, on all three pages before each run.
-async function prepare({ message, answer, batch, thrifty: isThrifty, durability }) {
-  thrifty = isThrifty;
+async function prepare({ message, answer, batch, durability }) {
   storage = STORAGES[durability];
   proposeFrame = frame(PROPOSE, message * batch);
   messageFrame = frame(APPEND, message * batch);
@@ -153,12 +152,10 @@ function replicate(_, done) {
   waiting.set(number, { copies: 0, done });
   const message = messageFrame(number);
   peers[0].channel.send(message);
-  if (thrifty) later(message);
-  else peers[1].channel.send(message);
+  later(message);
   storage.store(message, () => onStored(number));
 }
 
-let thrifty = false;
 let held = []; // messages to the other follower, sent as one
 function later(message) {
   if (held.push(message.slice()) === 1) setTimeout(sendHeld, BATCH_DELAY);

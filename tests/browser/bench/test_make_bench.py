@@ -9,8 +9,8 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from benchmarks.browser.figures import LIMIT, OURS, THRIFTY
-from benchmarks.browser.loads import DISK_LOADS, LOADS, MANY_WRITES, ONE
+from benchmarks.browser.figures import LIMIT, OURS
+from benchmarks.browser.loads import LOADS, MANY_KEPT, MANY_WRITES, ONE, ONE_KEPT
 from benchmarks.browser.report import Report, Results
 from benchmarks.browser.sustained import QUOTA
 from tests.browser.site import Site
@@ -47,17 +47,18 @@ def test_ours_and_the_limit_are_measured_in_one_run(
     figures = {(figure.load, figure.system): figure for figure in report.figures}
     assert set(figures) == {
         (load.name, system)
-        for load in (*LOADS, *DISK_LOADS)
-        for system in ((OURS, LIMIT, THRIFTY) if load.has_limit else (OURS,))
+        for load in LOADS
+        for system in ((OURS, LIMIT) if load.has_limit else (OURS,))
     }
-    ours, thrifty = figures[ONE.name, OURS], figures[ONE.name, THRIFTY]
-    assert ours.ratio == pytest.approx(ours.rate / thrifty.rate)
+    ours, limit = figures[ONE.name, OURS], figures[ONE.name, LIMIT]
+    assert ours.ratio == pytest.approx(ours.rate / limit.rate)
     for figure in figures.values():
         assert figure.failed == 0
         assert 0 < figure.lowest <= figure.rate <= figure.highest
         assert 0 < figure.p50 <= figure.p99 <= figure.longest
         assert bool(figure.cost) == (browser_name == "chromium")  # the other does not tell
-        assert (figure.ratio is None) == (figure.system != OURS)
+        is_kept = figure.load in {ONE_KEPT.name, MANY_KEPT.name}
+        assert (figure.ratio is None) == (figure.system != OURS or is_kept)
 
     # What the limit sends is what was seen of ours: a command of 60 bytes and what surrounds it.
     assert 80 < report.sizes[ONE.name].message < 300

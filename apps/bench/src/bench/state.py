@@ -7,7 +7,7 @@ writes, from which `measurement.linearizability` reconstructs their order.
 
 from __future__ import annotations
 
-from typing import ClassVar, Final
+from typing import Final
 
 from msgspec import Struct
 
@@ -34,7 +34,6 @@ class Register(Struct, frozen=True, array_like=True):
 class BenchState(Struct):
     """The replicated registers, and the last report of each member."""
 
-    rollback: ClassVar[bool] = False
     registers: dict[int, Register] = {}
     writes: int = 0
     """The number of writes applied."""

@@ -5,7 +5,7 @@
 # isort: skip_file
 # mypy: ignore-errors
 from __future__ import annotations
-from typing import ClassVar, Final
+from typing import Final
 from msgspec import Struct
 from ..bench.member_reports import Report, store_report
 from wraft.core import Context, Refused, command
@@ -18,7 +18,6 @@ class Register(Struct, frozen=True, array_like=True):
     write: int
 
 class BenchState(Struct):
-    rollback: ClassVar[bool] = False
     registers: dict[int, Register] = {}
     writes: int = 0
     reports: dict[str, Report] = {}
