@@ -1,6 +1,6 @@
 """Serves the site of the bench app with an introducer and a keeper, and the pages of the limit.
 
-Each cluster has its own port, so its pages are separate origins, with separate storage.
+Each window has its own host name, so that it shares neither its storage nor its process.
 """
 
 from collections.abc import Iterator
@@ -34,7 +34,7 @@ def serve(site: Path) -> Iterator[Served]:
 
         def addresses(folder: Path, path: str, files: dict[str, bytes]) -> tuple[str, ...]:
             port = stack.enter_context(serve_folder(folder, files))
-            return tuple(f"http://{host}{path}" for host in member_hosts(port))
+            return tuple(f"http://at{port}-{host}{path}" for host in member_hosts(port))
 
         bench = {}
         for setup in SETUPS:

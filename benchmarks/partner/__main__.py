@@ -6,6 +6,7 @@ everything served for a first visit. Memory is the private memory of the guest's
 """
 
 import argparse
+import json
 import os
 import subprocess
 import sys
@@ -27,7 +28,7 @@ from tools.harness.options import whole_number
 from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 from tools.harness.repository import ROOT
-from tools.harness.site import HOST, build_site, member_hosts, serve_in_thread
+from tools.harness.site import HOST, build_site, serve_in_thread
 from wraft.transport.common import Kind
 from wraft.web._shell.page.settings import site_json
 from wraft.web._tools.builder.serve import Site
@@ -57,7 +58,6 @@ ADD: Final = """title => void setTimeout(() => {
   window.submitted = Date.now();
   field.form.requestSubmit();
 }, 50)"""
-SPIN: Final = "() => { for (const end = Date.now() + 500; Date.now() < end; ); }"
 
 
 class MeteredSite(Site):
@@ -95,7 +95,8 @@ def share(context: BrowserContext, site: MeteredSite, path: str) -> Iterator[Sha
         return page
 
     with serve_in_thread(site) as port:
-        first, second = member_hosts(port, 2)
+        # Windows with the same host name might share a process, even if their ports differ.
+        first, second = (f"{who}{port}.localhost:{port}" for who in ("creator", "guest"))
         creator = visit(f"http://{first}{path}")
         download = site.served
         yield SharedList(creator, visit(creator.url.replace(first, second)), download)
@@ -128,17 +129,13 @@ def delay(writer: Page, reader: Page, title: str) -> int:
 
 def memory(page: Page) -> int:
     """Return the private bytes of a page's process, after a garbage collection."""
-    devtools = browser_of(page.context).new_browser_cdp_session()
-
-    def cpu_times() -> dict[int, float]:
-        processes = devtools.send("SystemInfo.getProcessInfo")["processInfo"]
-        return {one["id"]: one["cpuTime"] for one in processes if one["type"] == "renderer"}
-
-    # Chromium does not say which process runs a page, so see which one gets busy.
-    before = cpu_times()
     page.request_gc()
-    page.evaluate(SPIN)
-    _, pid = max((used - before.get(pid, used), pid) for pid, used in cpu_times().items())
+    # Only a trace says which process runs a page.
+    chromium = browser_of(page.context)
+    chromium.start_tracing(page=page, categories=["blink.user_timing"])
+    page.evaluate("void performance.mark('this-page')")
+    events = json.loads(chromium.stop_tracing())["traceEvents"]
+    pid = next(event["pid"] for event in events if event["name"] == "this-page")
     usage = Path(f"/proc/{pid}/smaps_rollup").read_text()
     return 1024 * int(usage.partition("Private_Dirty:")[2].split()[0])
 
