@@ -75,6 +75,11 @@ def test_people_do_not_wait_long(part: str) -> None:
     subprocess.run([sys.executable, "-m", "tests.product.latency", part], cwd=ROOT, check=True)
 
 
+@pytest.mark.slow
+def test_a_kept_list_needs_few_round_trips_and_little_idle_traffic() -> None:
+    subprocess.run([sys.executable, "-m", "tests.product.traffic"], cwd=ROOT, check=True)
+
+
 @pytest.mark.parametrize("promise", BUGS)
 def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None:
     compile(planted_bug(promise).source(), promise, "exec")

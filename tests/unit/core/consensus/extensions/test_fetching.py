@@ -176,9 +176,16 @@ def test_a_voter_keeps_its_entries_if_the_log_of_a_keeper_is_not_ahead() -> None
 
 
 def test_a_member_takes_the_term_of_a_keeper_with_its_entries() -> None:
-    member = Member(configuration=ONE)
-    fetch(member, StoredKeeper(entries([2], 2), term=3))
+    member = Member(configuration=THREE)
+    fetch(member, StoredKeeper(entries([2], 2), THREE, term=3))
     assert (terms(member.raft), member.raft.term) == ([1, 2], 3)
+
+
+def test_only_the_first_attempt_with_a_single_keeper_skips_the_pre_vote() -> None:
+    member, keeper = Member(configuration=ONE), StoredKeeper(entries([2], 2))
+    [first] = sent(exchange(member, keeper, connect(member, keeper)), RequestVote)
+    [second] = sent(exchange(member, keeper, member.wait()), RequestVote)
+    assert (first.pre, second.pre) == (False, True)
 
 
 def test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads() -> None:
@@ -239,7 +246,8 @@ def test_a_candidate_that_fetches_counts_no_more_votes() -> None:
 def test_a_member_commits_only_entries_that_the_keeper_has_too() -> None:
     member = Member([2, 2], configuration=ONE)
     keeper = StoredKeeper(entries([3, 3], 2), commit=3)
-    exchange(member, keeper, connect(member, keeper))
+    connect(member, keeper)
+    exchange(member, keeper, member.wait())
     assert (terms(member.raft), member.raft.commit_index) == ([1, 2, 2], 0)
 
 

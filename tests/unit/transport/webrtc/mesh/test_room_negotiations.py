@@ -35,6 +35,18 @@ def make_connected() -> tuple[Negotiator, str]:
     return one, offer
 
 
+def test_a_peer_is_retried_rarely_until_its_fallback_is_lost() -> None:
+    one, now = make(ONE), 0.0
+    one.set_fallback_peers(now, frozenset({TWO}))
+    one.on_lost(now, TWO, offer_of(one.on_joined(now, TWO)))
+    for _ in range(12):
+        now = one.deadline or now
+        one.on_lost(now, TWO, offer_of(one.tick(now)))
+    assert not one.tick(now + 100)
+    one.set_fallback_peers(now + 100, frozenset())
+    assert offer_of(one.tick(now + 100))
+
+
 @pytest.mark.parametrize("reason", ["left", "lost", "replaced", "anything"])
 def test_the_introducers_word_ends_no_connection(reason: str) -> None:
     one, offer = make_connected()

@@ -38,11 +38,11 @@ def campaigns(raft: RaftState) -> bool:
     )
 
 
-def on_election_timeout(raft: RaftState) -> None:
+def on_election_timeout(raft: RaftState, *, pre_vote: bool = True) -> None:
     """Start an election, because the election timeout has elapsed without word from a leader."""
     if campaigns(raft):
         if not state_versions.lets_others_campaign(raft):
-            campaign(raft)
+            campaign(raft, pre_vote=pre_vote)
     elif raft.leader is not None:
         # A member that cannot campaign must still notice that the leader is gone.
         raft.become_follower(raft.term, None)
@@ -66,12 +66,19 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
         raft.election_deadline = min(raft.election_deadline, raft.now + wait)
 
 
-def campaign(raft: RaftState) -> None:
+def campaign(raft: RaftState, *, pre_vote: bool = True) -> None:
     """Start a pre-vote: ask whether the others would vote for this member in the next term.
 
     This keeps a member that was disconnected from disrupting the cluster when it returns. If its
     term or vote is not yet durable, it waits, because a new term would queue yet another write.
+
+    :param pre_vote: False if its result is known. A repeated attempt has one anyway
     """
+    if not pre_vote and raft.role is Role.FOLLOWER and not raft.storage_hangs():
+        raft.become_candidate()
+        raft.reset_election_timer()
+        _request_votes(raft, pre=False)
+        return
     if raft.pending_writes.writes_hard_state:
         raft.reset_election_timer()
         keepers.retry_campaign_soon(raft)

@@ -60,13 +60,16 @@ def on_peers_changed(raft: RaftState) -> None:
     for gone in raft.keepers.downloads.keys() - raft.connected:
         del raft.keepers.downloads[gone]
     new = tuple(keeper for keeper in raft.keepers.connected if keeper not in earlier)
+    # With no other keeper to choose from, asking for entries immediately saves a round trip.
+    is_only_source = len(new) == 1 and raft.configuration.all_voters <= {*new}
+    limit = raft.config.max_append_bytes if is_only_source else 0
     if raft.configuration.keepers.intersection(new):
-        poll(raft)
+        poll(raft, limit)
     elif new and raft.leader is None:  # A new poll would let any server disturb an election.
-        raft.send(new, FetchLog(raft.commit_index))
+        raft.send(new, FetchLog(raft.commit_index, limit))
 
 
-def poll(raft: RaftState) -> None:
+def poll(raft: RaftState, limit: int = 0) -> None:
     """Ask all connected keepers where their logs end, unless there is a leader.
 
     This happens in any configuration, because the member may have missed the keepers being added.
@@ -80,7 +83,7 @@ def poll(raft: RaftState) -> None:
             and raft.now - earlier.advanced_at < raft.config.storage_timeout
         ):
             raft.keepers.poll = Poll(earlier.source, advanced_at=earlier.advanced_at)
-        raft.send(raft.keepers.connected, FetchLog(raft.commit_index))
+        raft.send(raft.keepers.connected, FetchLog(raft.commit_index, limit))
 
 
 def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
@@ -234,7 +237,9 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
     # Voters that are not keepers answer a pre-vote only if they have no leader.
     if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
         raft.keepers.poll = None
-        election.on_election_timeout(raft)
+        # The reply of the only voter says all that a pre-vote would.
+        would_win = configuration.all_voters == {keeper} and not _is_ahead(raft, reply)
+        election.on_election_timeout(raft, pre_vote=not would_win)
 
 
 def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
@@ -244,7 +249,7 @@ def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
     """
     is_poll, committed = not reply.request.limit, reply.request.after
     return (
-        is_poll
+        (is_poll or len(raft.configuration.all_voters) == 1)
         and reply.last_index < committed
         and raft.configuration_index <= committed <= raft.commit_index
         and not raft.configuration.is_joint
@@ -276,6 +281,8 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
     end = (log.last_term, log.last_index)
     if keeper in download.voters and end > (raft.log.last_term, raft.log.last_index):
         _take_download(raft, download, reply.term)
+        if raft.configuration.all_voters == {keeper} and not _is_ahead(raft, reply):
+            _on_voter_reply(raft, keeper, reply)  # It already answers the new poll.
     elif (reply.last_term, reply.last_index) > end:
         raft.send((keeper,), _next_request(raft, download))
 

@@ -20,6 +20,11 @@ LEARNER_INTERVAL: Final = 0.4
 that one late heartbeat does not cause a timeout.
 """
 
+KEPT_IDLE_INTERVAL: Final = 1.5
+"""The same in an idle kept cluster: every other heartbeat. A late one causes no election there,
+because the keepers still hear from the leader.
+"""
+
 COMMIT_NOTICE_DELAY: Final = 0.005
 """How many seconds a leader waits to piggyback a new commit index, before it sends a message just
 for that. A thrifty leader waits as long as it holds back entries, which people would notice, so it
@@ -153,7 +158,9 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
 def _receivers_of_heartbeat(raft: RaftState, leadership: Leadership) -> Collection[NodeId]:
     """Return this heartbeat's recipients. Replicating learners, which can be many, get fewer."""
     if raft.now >= leadership.learner_deadline:
-        leadership.learner_deadline = raft.now + LEARNER_INTERVAL * raft.config.election_timeout
+        is_rare = raft.idleness.is_idle and raft.configuration.keepers
+        interval = KEPT_IDLE_INTERVAL if is_rare else LEARNER_INTERVAL
+        leadership.learner_deadline = raft.now + interval * raft.config.election_timeout
         return leadership.progress.keys()
     probed = {
         peer for peer, progress in leadership.progress.items() if progress.state is not REPLICATE

@@ -130,6 +130,11 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
         if self._mesh is not None:
             self._mesh.exclude_peers(peers)
 
+    def set_fallback_peers(self, peers: frozenset[str]) -> None:
+        """Retry these peers rarely, because another transport reaches them."""
+        if self._mesh is not None:
+            self._mesh.set_fallback_peers(peers)
+
     def drop(self, peer: str) -> bool:
         """Simulate a failed connection to a peer, which then reconnects. False if not connected."""
         return self._mesh is not None and self._mesh.drop(peer)

@@ -2,7 +2,7 @@
 
 A leader is *idle* if, for ``Config.idle_after``, the log has not grown and no peer has connected or
 disconnected. It then sends one heartbeat per election timeout, marked as idle. Its followers wait
-two extra election timeouts, so they still miss three heartbeats before they start an election. A
+two extra election timeouts, so voters still miss three heartbeats before they start an election. A
 new entry or connection ends the idle period in the same step.
 
 Other systems stop the heartbeats of idle groups (TiKV's hibernated regions, CockroachDB's quiesced
@@ -52,6 +52,7 @@ def on_activity(raft: RaftState, leadership: Leadership) -> None:
         raft.idleness.busy_since = raft.now
         usual = raft.now + raft.config.heartbeat_interval
         leadership.heartbeat_deadline = min(leadership.heartbeat_deadline, usual)
+        leadership.learner_deadline = min(leadership.learner_deadline, usual)
 
 
 def schedule_heartbeat(raft: RaftState, leadership: Leadership) -> None:

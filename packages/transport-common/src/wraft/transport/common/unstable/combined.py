@@ -52,6 +52,14 @@ class ExcludingTransport(Protocol):
         """Stop connecting to these peers, which another transport reaches. Replaces the old set."""
 
 
+@runtime_checkable
+class RetryingTransport(Protocol):
+    """A transport whose attempts to connect are expensive."""
+
+    def set_fallback_peers(self, peers: frozenset[str]) -> None:
+        """Retry these peers rarely, because another transport reaches them."""
+
+
 class CombinedTransport:
     """Combines transports into one `Transport`, `FencingTransport` and `SelectiveTransport`.
 
@@ -143,4 +151,6 @@ class CombinedTransport:
         for part in self.parts:
             if part in later and isinstance(part, ExcludingTransport):
                 part.exclude_peers(elsewhere)
+            if isinstance(part, RetryingTransport):
+                part.set_fallback_peers(frozenset(self._senders) - self._connected[part])
             elsewhere |= self._connected[part]

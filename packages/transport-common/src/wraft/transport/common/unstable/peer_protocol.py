@@ -48,7 +48,7 @@ CHANNEL_LIMIT = 256 * 2**10
 """How many bytes of large messages the channel holds at a time. The rest stays in the send queue,
 where small messages can overtake it."""
 
-_ROUNDS_BETWEEN_PINGS = 5
+_ROUNDS_BETWEEN_PINGS = 30
 """Even a busy connection is pinged occasionally, to measure its round-trip time."""
 
 

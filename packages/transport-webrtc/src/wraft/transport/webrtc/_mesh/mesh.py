@@ -130,6 +130,10 @@ class Mesh:
         self._execute(self._negotiator.exclude(self._clock(), peers))
         self._schedule()
 
+    def set_fallback_peers(self, peers: frozenset[str]) -> None:
+        self._negotiator.set_fallback_peers(self._clock(), peers)
+        self._schedule()
+
     def drop(self, peer: str) -> bool:
         """Drop the connection to a peer as if it had failed. Returns False if there is none."""
         protocol = self.connected.get(peer)

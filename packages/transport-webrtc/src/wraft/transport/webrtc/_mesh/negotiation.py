@@ -45,6 +45,8 @@ FIRST_DELAY = 0.4
 """Seconds between the first failure and the next attempt; doubled for each further failure."""
 MAX_DELAY = 5.0
 """The longest delay. A user waits for about this long once the network works again."""
+MAX_FALLBACK_DELAY = 300.0
+"""The longest delay while another transport reaches the peer, so that nobody waits."""
 RESET_BACKOFF_AFTER = 10.0
 """A connection that lasts this many seconds resets the backoff to `FIRST_DELAY`."""
 _WANTED_DELAY = 1.0
@@ -77,6 +79,7 @@ class Negotiator:
         self._connects_to_all = True
         self._excluded: frozenset[str] = frozenset()
         """Peers that another transport has connected."""
+        self._with_fallback: frozenset[str] = frozenset()
         self._check_at: float | None = None
         """When to see whether a needed peer is connected."""
 
@@ -109,6 +112,14 @@ class Negotiator:
         """Connect to none of these. See `MeshTransport.exclude_peers`."""
         self._excluded = peers
         return self._choose_all(now) + self.tick(now)
+
+    def set_fallback_peers(self, now: float, peers: frozenset[str]) -> None:
+        """Back off further from these peers, and retry those that have lost their fallback."""
+        self._with_fallback = peers
+        for peer, known in self._peers.items():
+            if known.has_fallback and peer not in peers and known.stage is Stage.IDLE:
+                known.retry_soon(now)
+            known.has_fallback = peer in peers
 
     def _choose_all(self, now: float) -> list[Action]:
         return [action for known in self._peers.values() for action in self._choose(now, known)]
@@ -244,6 +255,7 @@ class Negotiator:
             known = self._peers[peer] = PeerNegotiation(
                 peer, is_offerer=self._member < peer, ids=self._ids, rng=self._rng
             )
+            known.has_fallback = peer in self._with_fallback
             self._choose(0.0, known)  # It is not present yet, so this does nothing more.
         return known
 
@@ -284,6 +296,7 @@ class PeerNegotiation:
         "_seen",
         "_sent",
         "deadline",
+        "has_fallback",
         "is_accepted",
         "is_needed",
         "offer",
@@ -300,6 +313,7 @@ class PeerNegotiation:
         """The local member initiates a connection to this peer."""
         self.is_accepted = True
         """The local member connects even if only the peer needs the connection."""
+        self.has_fallback = False
         self.stage = Stage.IDLE
         self.offer = ""
         """The id of the offer that began the connection or the attempt."""
@@ -532,7 +546,8 @@ class PeerNegotiation:
         return _WANTED_DELAY * self._rng.uniform(1.0, 1.5)
 
     def _backoff(self) -> float:
-        return retry_delay(self._rng, self._failures, FIRST_DELAY, MAX_DELAY)
+        longest = MAX_FALLBACK_DELAY if self.has_fallback else MAX_DELAY
+        return retry_delay(self._rng, self._failures, FIRST_DELAY, longest)
 
 
 # ------------------------------------------------------------------------------------------ actions
