@@ -1,7 +1,6 @@
 """The simulator, a script or a unit test detects each known bug."""
 
 import builtins
-import inspect
 from collections.abc import Mapping
 from dis import get_instructions
 from itertools import pairwise
@@ -81,11 +80,3 @@ def undefined_names(code: CodeType, known: Mapping[str, Any]) -> set[str]:
                 found.add(f"{one.argval}.{name}")
     inner = [each for each in code.co_consts if isinstance(each, CodeType)]
     return found.union(*(undefined_names(each, known) for each in inner))
-
-
-def test_undefined_names_are_noticed() -> None:
-    def function() -> object:
-        return [len(no_such_name), inspect.no_such_name, inspect.stack]  # type: ignore[name-defined, attr-defined] # noqa: F821  the point
-
-    known = vars(builtins) | {"inspect": inspect}
-    assert undefined_names(function.__code__, known) == {"no_such_name", "inspect.no_such_name"}

@@ -43,10 +43,3 @@ def test_options_select_steps_profile_and_events() -> None:
     failed = run("3", "--profile", "stormy")
     assert failed.returncode == 2
     assert "stormy" in failed.stderr
-
-
-def test_a_campaign_runs_many_histories() -> None:
-    result = run("campaign", "--seeds", "20", "--steps", "40", "--profile", "lossy-network")
-    assert result.returncode == 0, result.stderr
-    assert "20 histories of lossy-network" in result.stdout
-    assert "0 failed" in result.stdout

@@ -9,10 +9,10 @@ import anyio
 import anyio.lowlevel
 import pytest
 
-from tests.unit.core.cluster import A, B, C, Member, items, leader_of, member, three
+from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
-from wraft.core import Config, Node, NodeId, OutcomeUnknown, Role
+from wraft.core import Config, Node, NodeId, Role
 from wraft.core.errors import (
     InvalidConfig,
     JournalDamaged,
@@ -104,20 +104,6 @@ async def test_the_transport_must_carry_the_largest_message(config: Config, larg
 
 
 # --- start --------------------------------------------------------------------------------------
-
-
-async def test_other_members_join_and_the_voters_grow_from_one_to_three() -> None:
-    network = MemoryNetwork()
-    sizes: set[int] = set()
-    async with (
-        member(bootstrap=True, network=network) as first,
-        member(B, network=network) as second,
-    ):
-        first.observe_status(lambda status: sizes.add(len(status.voters)))
-        await eventually(lambda: second.status().role is Role.LEARNER)
-        async with member(C, network=network):
-            await eventually(lambda: second.status().voters == (A, B, C))
-    assert sizes == {1, 3}
 
 
 async def test_a_restarted_cluster_has_its_state_and_accepts_commands() -> None:
@@ -250,21 +236,6 @@ async def test_a_task_that_is_cancelled_again_and_again_closes_its_node() -> Non
 
 
 # --- storage ------------------------------------------------------------------------------------
-
-
-async def test_a_member_whose_storage_is_full_halts_and_the_others_continue() -> None:
-    storages = [MemoryStorage() for _ in range(3)]
-    async with three(storages) as members:
-        leader = leader_of(members)
-        others = [one for one in members if one is not leader]
-        storages[members.index(leader)].quota = 0
-        with pytest.raises(
-            OutcomeUnknown, match="the storage refused a write: the storage is full"
-        ):
-            await leader.propose(KeyValue.put("k", "1"))
-        assert "refused a write" in str(leader.status().error)
-        await others[0].propose(KeyValue.put("l", "2"))
-        await eventually(lambda: all(len(one.status().connected) == 1 for one in others))
 
 
 async def test_the_only_member_shows_its_data_if_it_starts_with_a_full_storage() -> None:

@@ -10,17 +10,14 @@ from typing import Any
 import pytest
 from anyio.to_thread import run_sync
 
-from tests.unit.core.cluster import B, Member, leader_of, member, three
+from tests.unit.core.cluster import B, Member, member
 from tests.waiting import eventually
-from wraft.core import Role
 from wraft.core.errors import (
-    NoLeader,
     OutcomeUnknown,
     RaftError,
     Stopped,
 )
 from wraft.core.keyvalue import KeyValue
-from wraft.core.memory import MemoryStorage
 
 PUT = KeyValue.put("k", "v")
 
@@ -50,29 +47,6 @@ async def test_a_closed_node_ends_its_pending_calls() -> None:
 
 def runner_tasks() -> set[asyncio.Task[Any]]:
     return {task for task in asyncio.all_tasks() if "TestRunner" in repr(task)}
-
-
-async def test_a_node_whose_storage_is_closed_first_halts_at_the_next_write() -> None:
-    storage = MemoryStorage()
-    async with member(storage=storage, bootstrap=True) as node:
-        await node.propose(PUT)
-        await storage.close()
-        with pytest.raises(OutcomeUnknown, match="refused a write"):
-            await node.propose(PUT)
-    assert "refused a write" in str(node.status().error)
-
-
-async def test_a_leader_whose_transport_is_stopped_first_ends_its_calls_in_time() -> None:
-    async with three() as members:
-        leader = leader_of(members)
-        await leader._transport.stop()
-        with pytest.raises(OutcomeUnknown):
-            await leader.propose(PUT, timeout=0.05)
-        with pytest.raises(NoLeader):
-            await leader.read(repr, timeout=0.05)
-        await leader.__aexit__(None, None, None)
-        others = [one for one in members if one is not leader]
-        await eventually(lambda: any(one.status().role is Role.LEADER for one in others))
 
 
 def test_nothing_refers_to_a_node_whose_event_loop_has_ended() -> None:

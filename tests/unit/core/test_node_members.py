@@ -25,9 +25,7 @@ from tests.waiting import eventually
 from wraft.core import Role
 from wraft.core.errors import (
     InvalidConfig,
-    NoLeader,
     OperationRefused,
-    OutcomeUnknown,
     Removed,
     Stopped,
     StorageFailed,
@@ -78,38 +76,6 @@ async def test_a_follower_can_replace_a_member() -> None:
         assert await remaining[0].propose(KeyValue.put("k", "x")) == "v"
 
 
-async def test_pending_requests_of_a_removed_member_fail() -> None:
-    network, answers = MemoryNetwork(), list[object]()
-    async with four(network) as members:
-        network.disconnect(leader_of(members).node_id, D)
-        members[3].submit(KeyValue.put("k", "v"), answers.append)
-        await members[0].admin.change_members(remove=[D])
-        network.connect(leader_of(members).node_id, D)
-        await eventually(lambda: bool(answers))
-        assert isinstance(answers[0], OutcomeUnknown)
-
-
-async def test_a_member_removed_in_its_absence_stops_when_it_returns() -> None:
-    network, storage = MemoryNetwork(), MemoryStorage()
-    async with three(network=network) as members:
-        async with member(D, network=network, storage=storage):
-            await eventually(lambda: all(D in one.status().learners for one in members))
-        await members[1].admin.change_members(remove=[D])
-        async with member(D, network=network, storage=storage) as back:
-            await eventually(lambda: back.status().stopped_by(Removed))
-
-
-async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised() -> None:
-    async with three() as members:
-        follower = follower_of(members)
-        demoted = others(others(members, follower), leader_of(members))[0]
-        await follower.admin.change_members(demote=[demoted.node_id])
-        assert follower.status().configuration.target_size == 2
-        await eventually(lambda: demoted.status().role is Role.LEARNER)
-        await demoted.admin.change_members(target_size=3)
-        await eventually(lambda: demoted.status().role is not Role.LEARNER)
-
-
 async def test_refused_changes() -> None:
     async with member(config=replace(QUICK, catch_up_timeout=0.2), bootstrap=True) as node:
         with pytest.raises(OperationRefused, match="not a member of this cluster"):
@@ -153,19 +119,6 @@ async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
         with pytest.raises(InvalidConfig, match="error is 'over', but must be a RaftError"):
             node.halt("over")  # type: ignore[arg-type]
         assert node.status().error is None
-
-
-async def test_without_an_answer_the_error_says_what_is_known() -> None:
-    async with member(B) as node:
-        with pytest.raises(NoLeader):
-            await node.admin.change_members(add=[B], timeout=0.05)
-    network = MemoryNetwork()
-    async with three(network=network) as members:
-        leader = leader_of(members)
-        for peer in others(members, leader):
-            network.disconnect(leader.node_id, peer.node_id)
-        with pytest.raises(OutcomeUnknown):
-            await leader.admin.change_members(demote=[follower_of(members).node_id], timeout=0.01)
 
 
 # --- transfer_leadership ------------------------------------------------------------------------

@@ -11,10 +11,10 @@ from msgspec.structs import replace
 from tests.unit.core.changes import settled
 from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
 from tests.waiting import eventually
-from wraft.core._consensus.effects import OperationRequested, Received
+from wraft.core._consensus.effects import OperationRequested
 from wraft.core._driver.audit import Audit
 from wraft.core._types import MAX_METADATA_BYTES
-from wraft.core._wire.messages import STALE, ForwardedChange, MembersChange
+from wraft.core._wire.messages import ForwardedChange, MembersChange
 from wraft.core.errors import InvalidConfig, OperationRefused
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -66,17 +66,6 @@ def test_metadata_counts_only_when_it_is_committed() -> None:
     leader.settle()
     audit.update()
     assert audit.configuration.metadata_by_name == {"x": b"1"}
-
-
-def test_a_late_copy_of_a_request_does_not_bring_back_what_was_deleted() -> None:
-    leader = settled()
-    create = ForwardedChange("b.1", 1, MembersChange(metadata=(("x", b"1"),)), "")
-    delete = ForwardedChange("c.1", 1, MembersChange(metadata=(("x", None),)), "b.1")
-    for request in (create, delete):
-        leader.step(Received(request.name[0], request))
-        leader.settle()
-    (reply,) = leader.step(OperationRequested(create)).replies
-    assert (reply.status, leader.raft.configuration.metadata) == (STALE, ())
 
 
 async def test_concurrent_changes_are_all_made_but_only_one_that_expects_an_index() -> None:

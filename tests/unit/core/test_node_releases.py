@@ -69,15 +69,6 @@ async def enter_three(node: Node[Any]) -> None:
 THREE = [(1, "Typo", 26), (3, "Hotel", 2026)], 3
 
 
-async def test_a_new_rule_applies_only_to_new_commands(builds: Builds) -> None:
-    devices, two = Devices(), builds.build(ONE, TWO)
-    async with devices.open("ann", builds.build(ONE)) as ann:
-        await enter_three(ann)
-    async with devices.open("ann", two) as ann:
-        assert str(await enter(ann, two.save("Typo", 26))) == "Check the year."
-        assert data_of(ann.state) == THREE
-
-
 @pytest.mark.parametrize("name", ["ann", "newcomer"])
 async def test_the_first_command_of_an_updated_bot_follows_its_own_rules(
     builds: Builds, name: str

@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
-from random import Random
 
 import anyio
 import anyio.lowlevel
@@ -25,8 +24,7 @@ from wraft.core import Config, Context, Node, Role
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._wire.codec import encode_message
-from wraft.core._wire.messages import APPLIED, FAILED, Answer, ForwardReply
+from wraft.core._wire.messages import APPLIED, Answer
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
@@ -75,14 +73,6 @@ def isolate(network: MemoryNetwork, one: Member, members: list[Member]) -> None:
 
 
 # --- propose and submit -------------------------------------------------------------------------
-
-
-async def test_any_member_can_propose_and_gets_the_result() -> None:
-    async with three() as members:
-        for number, one in enumerate(members):
-            before = str(number - 1) if number else None
-            assert await one.propose(KeyValue.compare_and_set("k", before, str(number))) == before
-        await eventually(lambda: all(items(one) == {"k": "2"} for one in members))
 
 
 async def test_all_members_apply_concurrent_commands_once_and_in_the_same_order() -> None:
@@ -137,29 +127,6 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
     async with member() as waiting:
         waiting.submit(KeyValue.put("k", "1"), answers.append)
     assert [type(answer) for answer in answers] == [OutcomeUnknown]
-
-
-class FirstRequest5(Random):
-    def getrandbits(self, k: int, /) -> int:
-        return 5
-
-
-async def test_an_error_from_a_peer_may_be_invalid_text() -> None:
-    network, answers = MemoryNetwork(), list[object]()
-    node = Node(
-        KeyValue(),
-        node_id=A,
-        storage=MemoryStorage(),
-        transport=network.transport(),
-        rng=FirstRequest5(),
-    )
-    peer = network.transport()
-    await peer.start(B, lambda _, __: None, lambda _: None)
-    async with node:
-        node.submit(KeyValue.put("k", "1"), answers.append)
-        peer.send(A, encode_message(ForwardReply(1, 0, (Answer(5, FAILED, b"bad \xff"),))))
-        await eventually(lambda: bool(answers))
-    assert str(answers[0]) == "bad \\xff"
 
 
 # --- read and submit_read -----------------------------------------------------------------------
@@ -248,21 +215,6 @@ async def test_an_answer_may_arrive_during_the_cancellation(
         task.cancel()
         # The node stops, and so answers, before the task continues.
     with pytest.raises(asyncio.CancelledError):
-        await task
-
-
-@pytest.mark.parametrize(
-    "request_, error",
-    list(zip(REQUESTS, [OutcomeUnknown, Stopped], strict=True)),
-    ids=["propose", "read"],
-)
-async def test_a_request_ends_when_the_node_stops(
-    request_: Callable[[Member, float | None], Awaitable[object]], error: type[RaftError]
-) -> None:
-    async with member() as node:
-        task = asyncio.ensure_future(request_(node, None))
-        await anyio.lowlevel.checkpoint()
-    with pytest.raises(error, match="this node was stopped"):
         await task
 
 

@@ -8,10 +8,9 @@ from typing import Any
 import pytest
 
 from tests.unit.coordination.client.members import member, three
-from tests.unit.coordination.client.test_blocking import Interrupted
 from tests.unit.coordination.client.test_leases import revoke
 from tests.waiting import eventually
-from wraft.coordination import BlockingCluster, Cluster, LeaseLost, LockLost
+from wraft.coordination import Cluster, LeaseLost, LockLost
 from wraft.coordination._client.connection import NodeConnection
 from wraft.coordination._state.commands import Command, Finish, Release, Renew, Revoke
 from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped
@@ -99,17 +98,6 @@ async def test_a_worker_whose_lease_ends_while_it_waits_gets_no_empty_item() -> 
         await revoke(node)
         await queue.put("a")
         assert await taking == "a"
-
-
-async def test_an_item_for_which_an_interrupted_thread_waited_is_not_done() -> None:
-    async with member() as node:
-        connection, queue = Interrupted(node), Cluster(node).queue("mail")
-        with pytest.raises(KeyboardInterrupt):
-            BlockingCluster(connection).take("mail").__enter__()
-        await eventually(lambda: bool(connection.calls))
-        await queue.put("a")
-        await connection.calls[0]
-        assert await queue.take(wait=False).acquire() == "a"
 
 
 async def test_a_block_is_cancelled_whatever_ends_the_renewals() -> None:

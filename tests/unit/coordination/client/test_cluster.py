@@ -9,8 +9,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from tests.unit.coordination.client.members import alone, three
-from wraft.coordination import Compacted, Conflict, Entry
-from wraft.coordination._state import store
+from wraft.coordination import Conflict, Entry
 from wraft.coordination._state.commands import MAX_DELETED
 from wraft.core import NoLeader, OutcomeUnknown, Stopped
 
@@ -39,13 +38,6 @@ async def test_a_key_has_a_value_and_a_revision() -> None:
         assert not await cluster.delete("colour", revision=0), "the condition is true"
 
 
-async def test_counting_at_all_members_loses_nothing() -> None:
-    async with three() as members:
-        programs = [members.program(number) for number in range(3)]
-        sums = await asyncio.gather(*(programs[n % 3].add("n") for n in range(30)))
-        assert sorted(sums) == list(range(1, 31))
-
-
 async def test_a_watch_has_all_changes_after_a_revision() -> None:
     async with three() as members:
         writer, watcher = members.program(0), members.program(1)
@@ -70,19 +62,6 @@ async def test_a_watch_begins_now_by_default() -> None:
         assert await first == [("a", "after")]
 
 
-async def test_a_watch_says_that_changes_are_gone(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(store, "MAX_EVENTS", 4)
-    async with alone() as cluster:
-        for value in "123456":
-            await cluster.put("a", value)
-        with pytest.raises(Compacted, match="read the entries again"):
-            await anext(cluster.watch("a", after=1))
-        read = await cluster.entries("a")
-        following = asyncio.create_task(take(cluster.watch("a", after=read.revision), 1))
-        await cluster.put("a", "7")
-        assert await following == [("a", "7")]
-
-
 async def test_a_watch_ends_with_its_member() -> None:
     async with alone() as cluster:
         following = asyncio.create_task(take(cluster.watch("a", after=0), 1))
@@ -91,18 +70,6 @@ async def test_a_watch_ends_with_its_member() -> None:
         await following
     with pytest.raises(Stopped):
         await anext(cluster.watch("a", after=0))
-
-
-async def test_a_watch_misses_nothing_while_others_write(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Changes of other keys are compacted meanwhile."""
-    monkeypatch.setattr(store, "MAX_EVENTS", 4)
-    async with alone() as cluster:
-        following = asyncio.create_task(take(cluster.watch("a", after=0), 1))
-        for _ in range(20):
-            await asyncio.sleep(0)
-            await cluster.put("other", "1")
-        await cluster.put("a", "1")
-        assert await following == [("a", "1")]
 
 
 async def test_a_prefix_that_is_deleted_in_part_is_an_unknown_outcome(

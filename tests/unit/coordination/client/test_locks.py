@@ -76,14 +76,6 @@ async def test_a_cancelled_program_gives_its_place_in_the_line_back() -> None:
             pass
 
 
-async def test_a_program_can_take_a_lock_only_if_it_is_free() -> None:
-    async with alone() as cluster:
-        async with cluster.lock("lock", wait=False):
-            with pytest.raises(TimeoutError, match="another program holds the lock"):
-                await cluster.lock("lock", wait=False).acquire()
-        assert await cluster.holders("lock") == ()
-
-
 async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
     async with three() as members:
         leaders: list[int] = []

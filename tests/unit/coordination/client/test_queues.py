@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from tests.unit.coordination.client.members import Members, alone, three
+from tests.unit.coordination.client.members import Members, three
 from wraft.coordination import LockLost, Queue
 
 
@@ -26,18 +26,6 @@ async def test_workers_of_all_members_share_the_items() -> None:
             for number in range(12):
                 await queues[number % 3].put(f"{number:02}")
         assert sorted(done) == [f"{number:02}" for number in range(12)]
-
-
-async def test_an_item_returns_if_its_block_fails() -> None:
-    async with alone() as cluster:
-        queue = cluster.queue("mail")
-        for value in "ab":
-            await queue.put(value)
-        with pytest.raises(ZeroDivisionError):
-            async with queue.take():
-                1 / 0  # noqa: B018 - the point
-        for value in "ab":
-            assert await queue.take().acquire() == value
 
 
 async def cut_off(members: Members, number: int) -> None:

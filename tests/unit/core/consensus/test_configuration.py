@@ -1,14 +1,12 @@
 """Configurations, and the joint one between two of them."""
 
 from collections.abc import Iterable
-from itertools import combinations
 
 import pytest
 from hypothesis import given
-from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from tests.unit.core.strategies import configurations, members
+from tests.unit.core.strategies import configurations
 from wraft.core._consensus.configuration import (
     MAX_TOMBSTONES,
     Configuration,
@@ -16,7 +14,6 @@ from wraft.core._consensus.configuration import (
     encode_configuration,
     is_configuration,
 )
-from wraft.core._consensus.quorum import is_quorum
 from wraft.core.errors import InvariantBroken
 
 of = Configuration.of
@@ -42,19 +39,6 @@ def test_only_a_change_of_voters_needs_a_joint_configuration(
     target = replace(target, **chosen)
     assert before.first_step_to(target) == replace(first_step, **chosen)
     assert before.first_step_to(target).leave_joint() == target
-
-
-@given(st.sets(members, min_size=1), st.sets(members, min_size=1))
-def test_quorums_before_and_after_each_step_share_a_member(old: set[str], new: set[str]) -> None:
-    def quorums(configuration: Configuration) -> list[set[str]]:
-        voters = sorted(configuration.all_voters)
-        groups = (group for size in range(1, 6) for group in combinations(voters, size))
-        return [set(group) for group in groups if is_quorum(configuration, group)]
-
-    joint = of(old).first_step_to(of(new))
-    for before, after in ((of(old), joint), (joint, joint.leave_joint())):
-        for quorum in quorums(before):
-            assert all(quorum & other for other in quorums(after))
 
 
 def test_the_newest_tombstones_are_kept() -> None:

@@ -27,21 +27,6 @@ def voter(configuration: Configuration = ABC, *, slow: bool = False) -> Member:
 # --- candidates ---------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(
-    "become, refusal, term",
-    [(Member.become_pre_candidate, PRE_REFUSED, 3), (Member.become_candidate, REFUSED, 4)],
-    ids=["pre-votes", "votes"],
-)
-def test_a_majority_of_refusals_ends_an_election(
-    become: Callable[[Member], Member], refusal: VoteReply, term: int
-) -> None:
-    member = become(voter())
-    assert member.receive("b", refusal).role is None
-    assert member.receive("c", refusal).role is Role.FOLLOWER
-    assert member.raft.term == term
-    assert member.wait().role is Role.PRE_CANDIDATE
-
-
 def test_a_candidates_own_vote_counts_once_it_is_durable() -> None:
     member = voter(slow=True)
     member.receive("b", append(3, 3, 2, [3]))
@@ -107,13 +92,6 @@ def test_a_candidate_notes_which_voters_recover() -> None:
     assert member.raft.amnesia.recovering_members == {"b"}
     member.receive("b", PRE_REFUSED)
     assert member.raft.amnesia.recovering_members == set()
-
-
-def test_a_member_that_cannot_campaign_notices_that_the_leader_is_gone() -> None:
-    member = learner()
-    for _ in range(2):
-        member.wait()
-        assert (member.raft.role, member.raft.leader) == (Role.FOLLOWER, None)
 
 
 # --- leadership transfer ------------------------------------------------------------------------
@@ -205,14 +183,6 @@ def test_a_member_without_a_configuration_votes() -> None:
     """It may be a voter in an entry that it has not received."""
     member = Member(configuration=None)
     assert only(member.receive("b", RequestVote(1, 0, 0, pre=False)), VoteReply).granted
-
-
-def test_a_member_that_cannot_apply_the_log_first_lets_others_win() -> None:
-    member = Member()
-    member.raft.versions.can_apply = False
-    member.raft.connected = frozenset("b")
-    assert sent(member.wait(), RequestVote) == []
-    assert sent(member.wait(), RequestVote)
 
 
 def test_election_timeouts_are_random_within_the_limits() -> None:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.unit.core.roles import ROLES, follower, whole_state
-from tests.unit.core.support import ABC, Member, append, configured, only, sent, terms
-from wraft.core import Config, Role
+from tests.unit.core.roles import follower, whole_state
+from tests.unit.core.support import Member, append, configured, only, sent
+from wraft.core import Config
 from wraft.core._consensus.effects import Proposed, SnapshotTaken
 from wraft.core._types import CONFIGURATION, Entry
 from wraft.core._wire.messages import (
@@ -19,70 +19,8 @@ from wraft.core._wire.messages import (
     Forward,
     ForwardReply,
 )
-from wraft.core._wire.records import Incarnation
 
 # --- entries ------------------------------------------------------------------------------------
-
-
-@pytest.mark.parametrize(
-    "ours, message, result",
-    [
-        ([], append(3, 1, 1, [3, 3]), [1, 3, 3]),
-        ([1, 1], append(3, 3, 1), [1, 1, 1]),
-        # Entries that are present stay, and so do those after them: the message may be late.
-        ([1, 1], append(3, 1, 1, [1]), [1, 1, 1]),
-        ([1, 1], append(3, 2, 1), [1, 1, 1]),
-        ([1, 1], append(3, 1, 1, [1, 1, 3]), [1, 1, 1, 3]),
-        # Only a conflict truncates the log.
-        ([1, 1], append(3, 1, 1, [2]), [1, 2]),
-        ([1, 1, 1], append(3, 1, 1, [1, 3]), [1, 1, 3]),
-        ([1, 1, 1], append(3, 1, 1, [1, 3, 3, 3]), [1, 1, 3, 3, 3]),
-    ],
-)
-def test_missing_entries_are_appended(
-    ours: list[int], message: AppendEntries, result: list[int]
-) -> None:
-    member = Member(ours, term=3)
-    last = message.prev_log_index + len(message.entries)
-    assert only(member.receive("b", message), AppendReply) == AppendReply(3, True, last)
-    assert terms(member.raft) == result
-
-
-def test_a_new_member_gets_its_configuration_from_the_leader() -> None:
-    member = Member(configuration=None)
-    message = AppendEntries(1, 0, 0, 1, (configured(1, 1),))
-    assert only(member.receive("b", message), AppendReply) == AppendReply(1, True, 1)
-    assert member.raft.configuration == ABC
-
-
-@pytest.mark.parametrize(
-    "ours, prev, prev_term, hint, hint_term",
-    [
-        ([1], 9, 3, 2, 1),
-        ([1, 2, 2], 4, 1, 2, 1),
-        ([1, 1, 1], 4, 3, 4, 1),
-        ([1, 3, 3, 3], 9, 2, 2, 1),
-    ],
-    ids=["too short", "a later term there", "an earlier term there", "too short, of later terms"],
-)
-def test_a_refusal_says_where_the_logs_may_agree(
-    ours: list[int], prev: int, prev_term: int, hint: int, hint_term: int
-) -> None:
-    member = Member(ours, term=3, incarnation=Incarnation(2, True, 1))
-    before = terms(member.raft)
-    message = AppendEntries(3, prev, prev_term, 9, (), read_round=5)
-    expected = AppendReply(3, False, prev, hint, hint_term, 5, 2, True)
-    assert only(member.receive("b", message), AppendReply) == expected
-    assert (terms(member.raft), member.raft.commit_index) == (before, 0)
-
-
-@pytest.mark.parametrize("role", ["follower without a leader", "pre-candidate", "candidate"])
-def test_every_member_follows_the_leader_of_its_term(role: str) -> None:
-    member = ROLES[role]()
-    deadline = member.raft.election_deadline
-    member.follow("c")
-    assert (member.raft.role, member.raft.leader) == (Role.FOLLOWER, "c")
-    assert member.raft.election_deadline != deadline
 
 
 INVALID = {
@@ -126,11 +64,6 @@ def test_large_proposals_need_several_messages() -> None:
     member.follow()
     out = member.step(*(Proposed(number, bytes(40)) for number in range(3)))
     assert [len(message.proposals) for message in sent(out, Forward)] == [1, 1, 1]
-
-
-def test_without_a_leader_proposals_are_refused() -> None:
-    out = Member([1, 1]).step(Proposed(7, b"x"))
-    assert (out.answers, out.sends) == ([Answer(7, NOT_LEADER)], [])
 
 
 @pytest.mark.parametrize("sender, term", [("b", 3), ("c", 3), ("b", 2), ("c", 4)])

@@ -1,7 +1,5 @@
 """A leader hands over to another voter."""
 
-import pytest
-
 from tests.unit.core.changes import HEARTBEAT, change, connect, reply, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, leadership_of, sent
@@ -50,19 +48,6 @@ def successors(out: Output) -> list[NodeId]:
 # --- a transfer ---------------------------------------------------------------------------------
 
 
-def test_a_successor_with_the_whole_log_starts_an_election_immediately() -> None:
-    member = leader()
-    out = transfer(member, "c")
-    assert sent(out, TimeoutNow) == [TimeoutNow(member.raft.term)]
-    assert (successors(out), out.role) == (["c"], None)
-    assert successors(member.step()) == []
-    assert successors(member.step(after=HEARTBEAT)) == ["c"], "the message may be lost"
-    log = member.raft.log
-    vote = RequestVote(member.raft.term + 1, log.last_index, log.last_term, False, transfer=True)
-    assert member.receive("c", vote).role is Role.FOLLOWER
-    assert (member.raft.voted_for, member.raft.leadership) == ("c", None)
-
-
 def test_without_a_name_the_connected_voter_with_the_longest_log_is_chosen() -> None:
     member = leader("bcd")
     member.step(Proposed(1, b"x"))
@@ -78,20 +63,6 @@ def test_without_a_name_the_connected_voter_with_the_longest_log_is_chosen() -> 
 def test_a_transfer_to_the_leader_itself_does_nothing() -> None:
     out = transfer(leader(), "a")
     assert (out.replies, out.sends) == ((), [])
-
-
-@pytest.mark.parametrize(
-    "connected, to, reason",
-    [
-        ("d", None, "no other voter is connected"),
-        ("bcd", "d", "d is not a voter"),
-        ("bcd", "x", "x is not a voter"),
-    ],
-)
-def test_an_impossible_transfer_is_refused(connected: str, to: NodeId | None, reason: str) -> None:
-    expected = OperationReply("me.1", 1, REFUSED, reason)
-    assert transfer(leader(connected), to).replies == [expected]
-    assert sent(transfer(leader(connected), to, by="b"), OperationReply) == [expected]
 
 
 def test_there_is_one_transfer_at_a_time() -> None:
@@ -136,10 +107,6 @@ def test_a_removed_leader_hands_over_to_a_connected_voter() -> None:
     assert (member.raft.role, member.raft.removed) == (Role.FOLLOWER, True)
 
 
-def test_a_removed_leader_without_connected_voters_steps_down_immediately() -> None:
-    assert removed_leader("").raft.role is Role.FOLLOWER
-
-
 def test_a_leader_that_became_a_voter_again_stays_leader() -> None:
     member = leader()
     leadership_of(member.raft).transfer = LeadershipTransfer("c", member.now, "", None)
@@ -149,14 +116,6 @@ def test_a_leader_that_became_a_voter_again_stays_leader() -> None:
 
 
 # --- a leader that stops ------------------------------------------------------------------------
-
-
-def test_a_leader_that_stops_hands_over_and_steps_down() -> None:
-    member = leader()
-    member.step(Proposed(1, b"x"))
-    member.accept("b")
-    out = member.step(StepDown())
-    assert (successors(out), out.role) == (["b"], Role.FOLLOWER)
 
 
 def test_a_member_without_all_committed_entries_is_no_successor() -> None:

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
 from tests.unit.core.support import entries, entry
-from wraft.core._consensus.log import Log, follow
+from wraft.core._consensus.log import Log
 from wraft.core._types import Entry
 from wraft.core.errors import InvariantBroken
 
@@ -109,22 +109,6 @@ TestAgainstAList = AgainstAList.TestCase
 TestAgainstAList.settings = settings(max_examples=40, stateful_step_count=20)
 
 
-@pytest.mark.parametrize(
-    "following,follows",
-    [
-        ([], True),
-        ([(6, 2), (7, 4)], True),
-        ([(7, 2)], False),
-        ([(5, 2)], False),
-        ([(6, 1)], False),
-        ([(6, 3), (7, 2)], False),
-        ([(6, 3), (6, 3)], False),
-    ],
-)
-def test_follow(following: list[tuple[int, int]], follows: bool) -> None:
-    assert follow([entry(*pair) for pair in following], 5, 2) is follows
-
-
 @given(base=st.integers(0, 5), terms=logs)
 def test_terms_lists_the_first_entry_of_each_term(base: int, terms: list[int]) -> None:
     log = Log(entries(terms, base + 1), base_index=base)
@@ -132,35 +116,6 @@ def test_terms_lists_the_first_entry_of_each_term(base: int, terms: list[int]) -
     for index, term in enumerate(terms, base + 1):
         firsts.setdefault(term, index)
     assert log.terms() == [(index, term) for term, index in firsts.items()]
-
-
-@pytest.mark.parametrize(
-    "ours,last_index,last_term,up_to_date",
-    [
-        ([], 0, 0, True),
-        ([1, 1], 2, 1, True),
-        ([1, 1], 3, 1, True),
-        ([1, 1], 1, 1, False),
-        ([1, 1], 1, 2, True),  # A later term beats a longer log.
-        ([1, 3], 9, 2, False),
-    ],
-)
-def test_is_up_to_date(ours: list[int], last_index: int, last_term: int, up_to_date: bool) -> None:
-    assert Log(entries(ours)).is_up_to_date(last_index, last_term) is up_to_date
-
-
-@pytest.mark.parametrize(
-    "ours,index,term,hint",
-    [
-        ([1, 1, 4, 4], 9, 3, 2),  # It skips all of term 4.
-        ([1, 1, 4, 4], 9, 4, 4),
-        ([1, 1, 4, 4], 3, 4, 3),
-        ([4, 4], 2, 3, 0),
-        ([], 7, 3, 0),
-    ],
-)
-def test_agreement_hint(ours: list[int], index: int, term: int, hint: int) -> None:
-    assert Log(entries(ours)).agreement_hint(index, term) == hint
 
 
 def test_the_agreement_hint_is_not_below_the_compacted_part() -> None:

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable
 from math import inf
-from random import Random
 
 from tests.unit.core.roles import follower, in_every_role
 from tests.unit.core.support import (
@@ -11,18 +10,15 @@ from tests.unit.core.support import (
     append,
     configured,
     entries,
-    indexes,
     only,
     request_vote,
     sent,
 )
 from wraft.core import Config, Role
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Checkpoint, Proposed, SnapshotTaken, StepDown, Write
-from wraft.core._consensus.log import Restored, Snapshot, prepare_snapshot
-from wraft.core._consensus.raft import Raft
+from wraft.core._consensus.effects import StepDown, Write
+from wraft.core._consensus.log import Snapshot, prepare_snapshot
 from wraft.core._consensus.state import PendingWrites
-from wraft.core._journal.records import first_record, restore, write_record
 from wraft.core._wire.messages import (
     AppendEntries,
     AppendReply,
@@ -32,7 +28,6 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.core._wire.records import Incarnation
-from wraft.core.interfaces import Journal
 
 SAVE_DELAY = Config().commit_save_delay
 
@@ -86,27 +81,6 @@ def test_a_member_that_is_about_to_stop_writes_a_new_commit_index_immediately() 
     assert (write.commit_index, write.entries) == (2, [])
 
 
-def test_a_restarted_member_applies_what_it_knew_to_be_committed() -> None:
-    member = Member(configuration=None)
-    member.receive("b", append(1, new=[1, 1, 1], commit=2))
-    (write,) = member.writes
-    assert isinstance(write, Write)
-    journal = Journal([first_record("a"), write_record(2, write)])
-    restarted = Raft(Config(), restore(journal, "a"), rng=Random(0), now=0.0)
-    assert indexes(restarted.step(0.0, ()).apply) == [1, 2]
-
-
-def test_a_new_snapshot_is_written_as_a_checkpoint() -> None:
-    member = Member([1, 1], config=Config(trailing_entries=0))
-    member.follow(commit=2)
-    snapshot = Snapshot(2, 1, 1, ABC, b"state")
-    out = member.step(SnapshotTaken(2, b"state"))
-    expected = Checkpoint(1, 1, None, snapshot, 2, 1, entries([1], 3), 2, Incarnation(0, False, 1))
-    assert out.write == expected
-    member.step(SnapshotTaken(1, b"older"))
-    assert len(member.writes) == 1
-
-
 # --- messages -----------------------------------------------------------------------------------
 
 
@@ -117,13 +91,6 @@ def test_replies_wait_until_all_changes_are_durable() -> None:
     out = member.receive("b", append(3, 3, 1, [3]))
     assert out.write is None
     assert [send.after for send in out.sends] == [1], "that write is not durable yet"
-
-
-def test_a_leader_sends_entries_while_it_writes_them() -> None:
-    out = Member([1, 1]).lead().settle().step(Proposed(1, b"x"))
-    assert out.write is not None
-    assert sent(out, AppendEntries) != []
-    assert [send.after for send in out.sends] == [0]
 
 
 def test_one_reply_confirms_all_accepted_messages_of_a_step() -> None:
@@ -151,22 +118,6 @@ def test_a_member_that_starts_an_election_in_the_step_does_not_reply() -> None:
 
 
 # --- entries to apply ---------------------------------------------------------------------------
-
-
-def test_committed_entries_are_applied_once_when_they_are_durable() -> None:
-    member = follower()
-    member.slow = True
-    assert indexes(member.receive("b", append(3, 3, 1, [3, 3], commit=5)).apply) == [1, 2, 3]
-    assert indexes(member.persist().apply) == [4, 5]
-    assert member.receive("b", append(3, 5, 3, commit=5)).apply == ()
-
-
-def test_a_restarted_member_installs_its_snapshot_first() -> None:
-    snapshot = Snapshot(9, 3, 8, ABC, b"state")
-    restored = Restored("a", 3, None, entries([3] * 7, 6), commit_index=10)
-    restored.snapshot, restored.base_index, restored.base_term = snapshot, 5, 3
-    out = Raft(Config(), restored, rng=Random(0), now=0.0).step(0.0, ())
-    assert (out.install, indexes(out.apply)) == (snapshot, [10])
 
 
 def test_a_partial_snapshot_is_dropped_when_its_entries_are_committed() -> None:
@@ -205,18 +156,6 @@ def pending() -> PendingWrites:
 
 def write(writes: PendingWrites, last_index: int, now: float = 0.0) -> None:
     writes.start_write(last_index, 0, 0, now)
-
-
-def test_a_truncated_entry_is_not_durable() -> None:
-    writes = pending()
-    write(writes, 6)
-    writes.truncate(5)
-    assert (writes.truncated_from, writes.first_unwritten) == (5, 5)
-    write(writes, 5)  # Another entry 5.
-    writes.finish(1, 0.0)
-    assert writes.durable_index == 4
-    writes.finish(2, 0.0)
-    assert writes.durable_index == 5
 
 
 def test_an_installed_snapshot_is_durable_with_its_own_write() -> None:

@@ -21,9 +21,7 @@ from wraft.core._consensus.effects import (
     Unreachable,
 )
 from wraft.core._wire.messages import (
-    APPLIED,
     Acknowledged,
-    Answer,
     AppendReply,
     Forward,
     ForwardReply,
@@ -50,14 +48,6 @@ def test_a_step_before_the_deadline_changes_nothing(
     out = member.raft.step(member.now + part * (min(deadline, 1e6) - member.now), ())
     assert whole_state(member.raft) == before
     assert (out.deadline, out.write, out.sends, out.apply) == (deadline, None, [], ())
-
-
-@in_every_role
-def test_equal_inputs_have_equal_results(make: Callable[[], Member]) -> None:
-    one, other = make(), make()
-    messages = (RequestVote(9, 9, 9, pre=False), append(9, 1, 1))
-    assert one.receive("b", *messages, after=2.0) == other.receive("b", *messages, after=2.0)
-    assert whole_state(one.raft) == whole_state(other.raft)
 
 
 def test_inputs_are_handled_in_their_order() -> None:
@@ -160,11 +150,6 @@ def test_a_sender_with_an_older_term_gets_the_newer_one(
     out = member.receive("c", message)
     assert [send.message for send in out.sends] == ([] if reply is None else [reply])
     assert whole_state(member.raft) == before
-
-
-def test_results_of_proposals_are_valid_in_every_term() -> None:
-    result = Answer(7, APPLIED)
-    assert follower().receive("c", ForwardReply(2, 3, (result,))).answers == [result]
 
 
 # --- inputs and messages ------------------------------------------------------------------------

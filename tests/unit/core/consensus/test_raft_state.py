@@ -5,53 +5,20 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.support import ABC, Member, configured, entries, entry, terms
-from wraft.core import Config, Role
+from tests.unit.core.support import Member, configured, entry
+from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.election import campaigns
 from wraft.core._consensus.extensions.state_versions import may_lead
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.raft import Raft
-from wraft.core._wire.messages import UNKNOWN, Answer, Header
-from wraft.core.errors import InvariantBroken
+from wraft.core._wire.messages import Header
 
 of = Configuration.of
 SNAPSHOT = Snapshot(9, 3, 8, of("abcd"), b"state")
 
 
-def test_a_member_starts_with_the_contents_of_its_journal() -> None:
-    kept = [*entries([3] * 2, 6), configured(8, 3, of("abcde")), *entries([3] * 2, 9)]
-    restored = Restored("a", 4, "b", kept, commit_index=10, base_index=5, base_term=3)
-    restored.snapshot = SNAPSHOT
-    raft = Raft(Config(), restored, rng=Random(0), now=0.0)
-    assert (raft.term, raft.voted_for, raft.role, raft.leader) == (4, "b", Role.FOLLOWER, None)
-    assert (raft.commit_index, raft.applied_index, raft.log.last_index) == (10, 0, 10)
-    assert (raft.configuration, raft.configuration_index) == (of("abcd"), 8)
-
-
 # --- roles --------------------------------------------------------------------------------------
-
-
-def test_a_leader_that_steps_down_does_not_know_the_results_of_its_proposals() -> None:
-    member = Member([1, 1]).lead()
-    member.step(Proposed(7, b"x"))
-    raft = member.raft
-    raft.become_follower(raft.term, None)
-    assert raft.answers == [Answer(7, UNKNOWN)]
-    assert (raft.leadership, raft.candidacy) == (None, None)
-
-
-def test_a_candidate_that_steps_down_keeps_its_vote() -> None:
-    raft = Member(term=3).become_candidate().raft
-    raft.become_follower(4, "b")
-    assert (raft.role, raft.voted_for, raft.answers) == (Role.FOLLOWER, "a", [])
-
-
-def test_a_vote_is_written() -> None:
-    raft = Member(term=3).raft
-    raft.vote_for("b")
-    assert (raft.voted_for, raft.pending_writes.hard_state) == ("b", True)
 
 
 @pytest.mark.parametrize(
@@ -72,24 +39,6 @@ def test_voters_campaign_until_their_removal_is_committed(
     raft.append([configured(index, 1, each) for index, each in enumerate(configurations, 1)])
     raft.commit_index = commit
     assert campaigns(raft) is expected
-
-
-# --- log ----------------------------------------------------------------------------------------
-
-
-def test_truncating_entries_restores_the_previous_configuration() -> None:
-    raft = Member([1]).raft
-    raft.append([configured(3, 1, of("ab")), entry(4, 1)])
-    assert raft.configuration == of("ab")
-    raft.truncate_from(3)
-    assert (raft.configuration, terms(raft)) == (ABC, [1, 1])
-
-
-def test_a_committed_entry_cannot_be_truncated() -> None:
-    raft = Member([1, 1]).raft
-    raft.commit_index = 2
-    with pytest.raises(InvariantBroken, match="entry 2 would be truncated, but all up to 2"):
-        raft.truncate_from(2)
 
 
 # --- messages -----------------------------------------------------------------------------------

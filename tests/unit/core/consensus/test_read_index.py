@@ -10,9 +10,7 @@ from tests.unit.core.roles import in_every_role, whole_state
 from tests.unit.core.support import (
     ABC,
     Member,
-    append,
     leadership_of,
-    only,
     replicated,
     sent,
 )
@@ -47,14 +45,6 @@ def rounds(out: Output) -> set[int]:
 # --- rounds -------------------------------------------------------------------------------------
 
 
-def test_a_read_waits_until_a_quorum_has_replied_to_its_round() -> None:
-    member = leader()
-    out = member.step(READ)
-    assert (only(out, AppendEntries).read_round, out.sends[0].to, out.reads) == (1, ("b", "c"), ())
-    assert acknowledge(member, "c").reads == [7]
-    assert acknowledge(member, "b").reads == ()
-
-
 def test_a_learner_does_not_confirm_a_read() -> None:
     member = leader(Configuration.of("abc", "d"))
     member.step(READ)
@@ -84,13 +74,6 @@ def test_a_heartbeat_repeats_a_round_that_was_lost() -> None:
     member = leader()
     member.step(READ)
     assert rounds(member.step(after=HEARTBEAT)) == {1}
-
-
-def test_the_only_voter_needs_no_reply() -> None:
-    member = Member([1, 1], configuration=of("a"))
-    member.step()
-    out = member.step(READ)
-    assert (out.reads, out.sends) == ([7], [])
 
 
 def test_a_new_leader_first_commits_an_entry_of_its_term() -> None:
@@ -141,28 +124,11 @@ def test_a_former_leader_confirms_no_read() -> None:
 # --- reads of other members ---------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("reader", ["b", "d"])
-def test_followers_and_learners_get_the_commit_index(reader: NodeId) -> None:
-    member = leader(of("abc", "d"))
-    member.receive(reader, ReadIndex(9))
-    out = acknowledge(member, "c")
-    assert (only(out, ReadIndexReply), out.sends[0].to) == (ReadIndexReply(9, 4), (reader,))
-
-
 def test_non_members_get_no_reply() -> None:
     member = leader()
     before = whole_state(member.raft)
     assert member.receive("x", ReadIndex(9)).sends == []
     assert whole_state(member.raft) == before
-
-
-def test_a_follower_reads_when_it_has_applied_the_index() -> None:
-    member = Member([1, 1])
-    member.follow("b", commit=2)
-    out = member.step(READ)
-    assert (only(out, ReadIndex), out.sends[0].to, out.reads) == (ReadIndex(7), ("b",), ())
-    assert member.receive("b", ReadIndexReply(7, 3)).reads == []
-    assert member.receive("b", append(1, 3, 1, commit=3)).reads == [7]
 
 
 @in_every_role

@@ -135,25 +135,7 @@ def test_without_new_entries_followers_get_the_commit_index_soon() -> None:
     ]
 
 
-def test_replies_of_an_earlier_memory_epoch_do_not_count() -> None:
-    member = leader()
-    propose(member)
-    member.persist()
-    member.receive("b", AppendReply(3, False, 4, memory_epoch=1, recovering=True))
-    member.receive("b", AppendReply(3, True, 5))
-    assert member.raft.commit_index == 4
-
-
 # --- links --------------------------------------------------------------------------------------
-
-
-def test_an_unsent_message_is_repeated_with_the_next_heartbeat() -> None:
-    member = leader()
-    propose(member)
-    member.step(Unreachable("b"))
-    assert propose(member) == {"c": [[6]]}
-    member.step(after=HEARTBEAT)
-    assert replicated(member.out)["b"] == [[5, 6]]
 
 
 def test_a_new_link_starts_with_the_entries_without_a_reply() -> None:

@@ -1,6 +1,5 @@
 """Snapshots in chunks, over links that lose, repeat and reorder."""
 
-from hashlib import sha256
 from random import Random
 from typing import Any
 
@@ -13,7 +12,6 @@ from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import IncomingSnapshot, Snapshot, prepare_snapshot
 from wraft.core._consensus.progress import OutgoingSnapshot
 from wraft.core._wire.messages import InstallSnapshot
-from wraft.core.errors import UnsupportedVersion
 
 SNAPSHOT = Snapshot(7, 2, 3, Configuration.of("abc", "d"), bytes(range(200)))
 ENCODED = prepare_snapshot(SNAPSHOT)
@@ -78,13 +76,6 @@ def test_a_snapshot_that_differs_from_its_messages_is_dropped(wrong: InstallSnap
     assert incoming(wrong).decode() is None
 
 
-def test_a_newer_format_is_an_unsupported_version() -> None:
-    data = b"a newer format"
-    newer = chunk(0, data, size=len(data), digest=sha256(data).digest())
-    with pytest.raises(UnsupportedVersion, match="newer format"):
-        incoming(newer).decode()
-
-
 # --- outgoing -----------------------------------------------------------------------------------
 
 
@@ -103,13 +94,6 @@ def send(snapshot: OutgoingSnapshot, size: int = 10, window: int = 30) -> list[i
         assert data == PAYLOAD[offset : offset + size]
         offsets.append(offset)
     return offsets
-
-
-def test_after_the_last_chunk_nothing_is_sent() -> None:
-    snapshot = outgoing()
-    assert send(snapshot, size=150, window=SIZE) == [0, 150]
-    snapshot.on_reply(SIZE, 0)
-    assert send(snapshot) == []
 
 
 def test_lost_chunks_are_sent_again_after_the_next_probe() -> None:

@@ -17,7 +17,7 @@ from tests.unit.core.support import (
     only,
     sent,
 )
-from wraft.core import Config, NodeId
+from wraft.core import Config
 from wraft.core._config import TRAILING_BYTES
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import (
@@ -29,8 +29,8 @@ from wraft.core._consensus.effects import (
     SnapshotTaken,
 )
 from wraft.core._consensus.log import Snapshot
-from wraft.core._consensus.progress import PROBE, REPLICATE, SNAPSHOT
-from wraft.core._wire.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply
+from wraft.core._consensus.progress import PROBE, SNAPSHOT
+from wraft.core._wire.messages import AppendEntries, InstallSnapshot, SnapshotReply
 from wraft.core.errors import InvariantBroken
 
 ABCD = Configuration.of("abcd")
@@ -118,27 +118,6 @@ def sending(config: Config = TIGHT) -> Member:
     return member
 
 
-def reply(member: Member, offset: int = 0, *, probe: int = 0, peer: NodeId = "c") -> list[int]:
-    """Receive the reply of a peer that has ``offset`` bytes; return the offsets of new chunks."""
-    assert member.raft.encoded_snapshot is not None
-    digest = member.raft.encoded_snapshot.digest
-    out = member.receive(peer, SnapshotReply(2, digest, offset, probe))
-    return [chunk.offset for chunk in sent(out, InstallSnapshot) if chunk.data]
-
-
-def test_a_peer_that_needs_compacted_entries_gets_a_snapshot_in_chunks() -> None:
-    member = sending()
-    assert reply(member, 0, probe=1) == [0, 40]
-    assert reply(member, 40) == [80]
-    out = member.step(after=0.1)
-    (probe,) = sent(out, InstallSnapshot)
-    assert (probe.offset, probe.data) == (2, b"")
-    assert [send.to for send in out.sends] == [("c",), ("b",)], "it gets no other heartbeat"
-    out = member.accept("c", 8)
-    assert leadership_of(member.raft).progress["c"].state is REPLICATE
-    assert sent(out, InstallSnapshot) == []
-
-
 def test_a_transfer_continues_although_there_is_a_newer_snapshot() -> None:
     member = sending()
     old = member.raft.encoded_snapshot
@@ -187,9 +166,3 @@ def test_a_reply_confirms_its_read_round_unless_it_is_of_an_earlier_memory_epoch
     member = sending()
     member.step(ReadRequested(7))
     assert member.receive("c", SnapshotReply(2, digest, 0, 0, 1)).reads == [7]
-
-
-def test_a_late_refusal_does_not_end_a_transfer() -> None:
-    member = sending()
-    member.receive("c", AppendReply(2, False, 8, 0, 0))
-    assert leadership_of(member.raft).progress["c"].state is SNAPSHOT

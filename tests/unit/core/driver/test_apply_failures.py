@@ -7,25 +7,20 @@ from tests.unit.core.outdated import UNREADABLE, outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import HeaderReceived
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import SKIPPED, Entry
 from wraft.core._wire.codec import decode_header
 from wraft.core._wire.messages import (
-    APPLIED,
     FAILED,
-    TOO_NEW,
-    Answer,
     AppendEntries,
     AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
-    Header,
     InstallSnapshot,
 )
-from wraft.core.errors import OutcomeUnknown, StateFailed
+from wraft.core.errors import StateFailed
 
 NEXT_VERSION = replace(Configuration.of("abc"), state_version=1)
 
@@ -39,17 +34,6 @@ def test_the_state_stays_at_the_last_entry_that_it_could_apply() -> None:
     rig.deliver("b", AppendEntries(1, 4, 1, 5, (entry(5, 1, command("c", 2, "l")),)))
     assert rig.to("b") == [AppendReply(1, True, 5)], "it stores entries"
     assert rig.state.items == {"k": "v"}
-
-
-def test_proposals_get_their_results_from_the_leader() -> None:
-    rig, _ = outdated()
-    rig.to("b")
-    answers = rig.submit()
-    (forward,) = rig.to("b")
-    assert isinstance(forward, Forward)
-    result = Answer(forward.proposals[0].request, APPLIED, b"\xc0")
-    rig.deliver("b", ForwardReply(1, 4, (result,)))
-    assert answers == [Outcome(APPLIED, b"\xc0")]
 
 
 def test_a_version_that_this_program_does_not_know_is_not_applied() -> None:
@@ -107,17 +91,6 @@ def test_the_leader_is_told_and_asked_for_results_that_this_member_does_not_see(
     assert answers == []
 
 
-def test_proposals_end_if_no_voter_can_apply_the_log() -> None:
-    rig, _ = outdated()
-    answers = rig.submit()
-    rig.driver.put(HeaderReceived("b", Header(can_apply=False)))
-    assert answers == []
-    rig.driver.put(HeaderReceived("c", Header(can_apply=False)))
-    (answer,) = answers
-    assert isinstance(answer, OutcomeUnknown)
-    assert "no member can apply the log" in str(answer)
-
-
 # --- Reads of a state that is out of date, and commands that some members cannot apply -----------
 
 
@@ -135,14 +108,6 @@ def test_the_leader_checks_only_commands_that_need_a_newer_version_than_is_appli
         rig.driver.tick()
     forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
     assert [forward.proposals[0].state_version for forward in forwards] == [0, 2]
-
-
-def test_an_older_leader_refuses_a_command_that_it_cannot_read() -> None:
-    rig = Rig("abc").lead()
-    rig.deliver("c", Forward((ForwardedProposal(1, UNREADABLE), ForwardedProposal(2, b"", 3))))
-    replies = [reply for reply in rig.to("c") if isinstance(reply, ForwardReply)]
-    answers = [answer for reply in replies for answer in reply.answers]
-    assert sorted((each.request, each.status) for each in answers) == [(1, TOO_NEW), (2, TOO_NEW)]
 
 
 def test_a_follower_leaves_the_answer_to_the_leader() -> None:

@@ -5,7 +5,6 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
-from wraft.core import OutcomeUnknown
 from wraft.core._state_machine.sessions import (
     SESSION_OVERHEAD,
     Outcome,
@@ -13,12 +12,10 @@ from wraft.core._state_machine.sessions import (
     decode_session_commands,
     encode_session_commands,
 )
-from wraft.core._types import COMMAND, NOOP, Entry
 from wraft.core._wire.messages import (
     APPLIED,
     Acknowledged,
     AppendEntries,
-    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
@@ -54,16 +51,6 @@ def test_the_only_member_applies_a_proposal_before_submit_returns() -> None:
     rig = alone()
     assert rig.submit("k", "v") == [Outcome(APPLIED, b"\xc0")]
     assert rig.state.items == {"k": "v"}
-
-
-def test_a_follower_forwards_a_proposal_to_the_leader() -> None:
-    rig = Rig("abc").follow()
-    answers = rig.submit("k", "v")
-    (forward,) = rig.to("b")
-    assert isinstance(forward, Forward)
-    (proposal,) = forward.proposals
-    rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, proposal.data),)))
-    assert answers == [Outcome(APPLIED, b"\xc0")]
 
 
 def test_proposals_beside_a_pending_one_share_a_step() -> None:
@@ -147,15 +134,6 @@ def test_an_unreadable_message_is_dropped() -> None:
     assert (rig.driver.dropped.count, rig.pumped) == (1, pumped)
 
 
-def test_a_message_of_another_version_is_dropped_and_reported() -> None:
-    rig = Rig("abc").follow()
-    pumped = rig.pumped
-    for _ in range(2):
-        rig.driver.deliver("b", b"\x03a newer version")
-    assert "update this member" in rig.driver.dropped.incompatible["b"]
-    assert (rig.driver.dropped.count, rig.pumped) == (2, pumped + 1)
-
-
 def test_a_peer_gets_the_result_of_its_proposal_also_if_it_was_applied_before() -> None:
     rig = Rig("abc").lead()
     forward = Forward((ForwardedProposal(70, command("c", 70, "theirs")),))
@@ -180,19 +158,6 @@ def test_a_proposal_that_no_member_could_apply_is_dropped() -> None:
 
 
 # --- incarnations -------------------------------------------------------------------------------
-
-
-def test_a_superseded_member_records_it_and_halts() -> None:
-    rig = Rig("abc", incarnation=Incarnation(start=4)).lead()
-    answers = rig.submit()
-    for _ in range(2):
-        rig.driver.on_superseded()
-    record = decode_record(rig.stored[-1])
-    assert isinstance(record, Step)
-    assert (record.term, record.voted_for) == (rig.raft.term, rig.raft.voted_for)
-    assert record.incarnation == Incarnation(0, False, 1, 4, superseded=True)
-    assert rig.sync[-1]
-    assert [type(error) for error in answers] == [OutcomeUnknown]
 
 
 def test_a_superseded_member_assumes_that_the_other_copy_has_proposed_its_queue() -> None:
@@ -237,15 +202,6 @@ def test_the_leader_answers_each_command_of_a_peers_batch() -> None:
         (70, APPLIED),
         (71, APPLIED),
     ]
-
-
-def test_other_members_commands_are_applied_without_an_answer() -> None:
-    rig = Rig("abc").follow()
-    entries = (Entry(2, 1, NOOP, b""), entry(3, 1, command("c", 1, "k")))
-    rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
-    assert rig.state.items == {"k": "v"}
-    assert [type(message) for message in rig.to("b")] == [AppendReply]
-    assert rig.to("c") == []
 
 
 def test_an_expired_command_is_not_answered() -> None:

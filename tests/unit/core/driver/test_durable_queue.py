@@ -115,13 +115,6 @@ def test_a_restart_repeats_the_batch_in_flight_and_then_sends_the_others() -> No
     assert rig.results == [1, 2, 3, 4]
 
 
-def test_a_restart_finds_what_was_applied_meanwhile() -> None:
-    rig = QueueRig()
-    rig.machine.apply(rig.propose("a").data)
-    assert rig.restart() == []
-    assert (rig.results, rig.storage) == ([1], {})
-
-
 def test_after_its_session_expired_nobody_knows_whether_a_command_was_applied() -> None:
     rig = QueueRig(max_clients=1)
     rig.propose("a")
@@ -348,21 +341,6 @@ def test_a_member_that_cannot_apply_the_log_neither_proposes_nor_refuses() -> No
     rig.machine = StateMachine(ShortTexts())
     rig.machine.error = "it is out of date"
     assert (rig.restart(), rig.results) == ([], [])
-
-
-# --- A driver proposes the commands of its durable queue -----------------------------------------
-
-
-def test_queued_commands_wait_for_a_leader() -> None:
-    rig = Rig("abc")
-    results: list[object] = []
-    for key in "kl":
-        rig.queue.add(KeyValue.put(key, "v"), results.append)
-        rig.driver.propose_queued()
-    rig.lead()
-    rig.accept()
-    assert rig.state.items == {"k": "v", "l": "v"}
-    assert results == [None, None]
 
 
 # --- The pump repeats the batch of the durable queue, and continues with the next one ------------

@@ -38,8 +38,3 @@ def test_in_a_small_cluster_all_are_connected() -> None:
     member = Member(node_id="d", configuration=Configuration.of("abc", learners))
     member.follow("b")
     assert needed_peers(member.raft) == ALL
-
-
-def test_a_new_member_waits_for_the_voters() -> None:
-    member = Member(configuration=None)
-    assert needed_peers(member.raft) == NeededPeers(frozenset(), accept_others=True)

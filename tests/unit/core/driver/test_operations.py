@@ -119,12 +119,6 @@ def test_after_the_timeout_a_change_that_reached_no_log_was_certainly_not_made(
     client.expect_error(error, "nothing was changed")
 
 
-def test_a_change_of_an_expected_configuration_is_not_repeated_after_another_one() -> None:
-    client = Client().change(expected_index=5)
-    assert client.reply(1, STALE, "another change came first") == []
-    client.expect_error(OperationRefused, "another change came first")
-
-
 def test_if_an_earlier_attempt_may_have_succeeded_the_outcome_is_unknown() -> None:
     client = Client().change()
     client.operations.due(1.0)

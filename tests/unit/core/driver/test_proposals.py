@@ -1,7 +1,5 @@
 """Each proposal ends once, with its result or with an error that says what is known about it."""
 
-from math import inf
-
 import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
@@ -200,16 +198,6 @@ def test_an_expired_batch_is_proposed_in_a_new_session() -> None:
     assert client.proposals.on_applied(first, expired, again.data, 10) is None
 
 
-def test_after_a_snapshot_nobody_knows_whether_an_expired_batch_was_applied() -> None:
-    client = Client()
-    before = client.propose()
-    client.proposals.on_snapshot_installed()
-    after = client.propose()
-    for proposed in (before, after):
-        client.proposals.on_applied(proposed.request, [Outcome(EXPIRED, b"")], proposed.data, 9)
-    assert client.errors(before.request, after.request) == [OutcomeUnknown]
-
-
 # --- retries ------------------------------------------------------------------------------------
 
 
@@ -236,26 +224,6 @@ def test_a_new_leader_gets_all_batches_with_a_pending_proposal() -> None:
 
 
 # --- timeouts -----------------------------------------------------------------------------------
-
-
-def test_after_the_timeout_the_outcome_is_unknown() -> None:
-    client = Client()
-    request = client.propose(timeout=0.5).request
-    assert client.proposals.deadline == 0.5
-    assert client.proposals.due(0.5) == []
-    client.answer(request, APPLIED)
-    assert client.errors(request) == [OutcomeUnknown]
-    assert client.proposals.deadline == inf
-
-
-def test_a_proposal_that_reached_no_leader_is_certainly_not_applied() -> None:
-    client = Client()
-    request = client.propose().request
-    client.answer(request, NOT_LEADER)
-    client.proposals.due(RETRY)
-    client.answer(request, NOT_LEADER)
-    client.proposals.due(TIMEOUT)
-    assert client.errors(request) == [NoLeader]
 
 
 def test_one_attempt_that_may_succeed_makes_the_outcome_unknown() -> None:

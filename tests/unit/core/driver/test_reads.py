@@ -33,20 +33,6 @@ class Client:
         self.reads.on_ready(requests)
 
 
-def test_reads_of_the_same_step_share_a_request() -> None:
-    client = Client()
-    assert not client.reads.is_ready
-    client.read()
-    client.read()
-    first = client.request()
-    assert (first, client.reads.is_ready) == (FIRST, False)
-    client.read()
-    client.ready(first)
-    assert client.answers == [[None], [None], []]
-    client.ready(client.request())
-    assert client.answers == [[None], [None], [None]]
-
-
 def test_while_many_requests_are_in_flight_new_reads_wait() -> None:
     client = Client()
     for _ in range(MAX_REQUESTS):

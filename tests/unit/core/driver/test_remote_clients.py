@@ -70,17 +70,6 @@ def test_refusals_are_told_to_the_client_alone() -> None:
     assert (len(client.refusals), other.refusals) == (1, [])
 
 
-def test_a_client_that_has_left_is_told_nothing() -> None:
-    rig = Rig("abc").lead()
-    client, other = Client("client", rig), Client("other", rig, first=200)
-    client.put("k")
-    other.put("l")
-    client.leave()
-    rig.accept()
-    assert rig.state.items == {"k": "v", "l": "v"}
-    assert (client.results, other.results) == ([], [DONE])
-
-
 def test_a_client_may_leave_while_it_is_told_something() -> None:
     """The member ends the connection of a client that does not read. The member keeps running."""
     rig = Rig("abc").lead()

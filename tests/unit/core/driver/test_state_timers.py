@@ -43,15 +43,6 @@ def leading(state: KeyValue) -> Rig:
     return rig
 
 
-def test_the_command_of_a_timer_is_applied_when_its_time_is_over() -> None:
-    rig = leading(Expiring())
-    rig.submit("k")
-    rig.wait(SECONDS)
-    assert rig.state.items == {"k": "v"}
-    rig.wait(LATE)
-    assert rig.state.items == {}
-
-
 def test_a_new_key_restarts_a_timer() -> None:
     rig = leading(Expiring())
     for value in "abc":

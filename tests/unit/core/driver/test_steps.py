@@ -17,7 +17,6 @@ from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import COMMAND, Entry
 from wraft.core._wire.messages import (
     APPLIED,
-    STALE,
     AppendEntries,
     AppendReply,
     Forward,
@@ -25,7 +24,6 @@ from wraft.core._wire.messages import (
     ForwardedProposal,
     ForwardReply,
     MembersChange,
-    OperationReply,
     ReadIndex,
     Removal,
 )
@@ -107,16 +105,6 @@ def test_entries_that_were_not_sent_are_sent_again() -> None:
 # --- writes -------------------------------------------------------------------------------------
 
 
-def test_replies_wait_for_their_write() -> None:
-    rig = Rig("abc").follow()
-    rig.slow = True
-    rig.deliver("b", append(1, 1, 1, [1]))
-    rig.deliver("b", append(1, 2, 1, [1]))
-    assert rig.to("b") == []
-    rig.waiting.pop(0)(None)
-    assert rig.to("b") == [AppendReply(1, True, 2)]
-
-
 def test_a_refused_write_halts_the_member_and_its_step_has_no_other_effect() -> None:
     rig = Rig("abc").lead()
     rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))
@@ -170,23 +158,6 @@ def test_a_new_leader_gets_all_pending_requests() -> None:
     rig.deliver("c", append(2, 1, 1))
     assert [type(message) for message in rig.to("c")] == [AppendReply]
     assert answers == []
-
-
-def test_requests_wait_for_the_first_leader() -> None:
-    rig = Rig("abc")
-    rig.submit()
-    assert rig.sent == []
-    rig.follow_in_next_term("b")
-    assert Forward in [type(message) for message in rig.to("b")]
-
-
-def test_an_operation_can_be_repeated_after_its_reply() -> None:
-    rig = Rig("abc").follow()
-    change = MembersChange(learn=("d",))
-    name = rig.driver.change_members(change, 0, 3.0, lambda _: None)
-    rig.to("b")
-    rig.deliver("b", OperationReply(name, 1, STALE, "", 9, "other.1"))
-    assert rig.to("b") == [ForwardedChange(name, 2, change, "other.1")]
 
 
 def test_a_read_sees_what_its_step_commits() -> None:

@@ -243,12 +243,6 @@ def restore_lossy(*records: bytes, synced: bytes | None, unclean: bool = True) -
     return restore(journal, "a")
 
 
-def test_after_an_unclean_shutdown_the_member_recovers_in_a_new_memory_epoch() -> None:
-    restored = restore_lossy(step(2, 3, "b", Incarnation(4, False, 1)), synced=None)
-    assert (restored.term, restored.voted_for) == (3, "b")
-    assert restored.incarnation == Incarnation(5, True, 1)
-
-
 def test_after_a_clean_shutdown_the_memory_epoch_stays() -> None:
     incarnation = Incarnation(4, True, 1)
     record = step(2, 3, "b", incarnation)

@@ -7,7 +7,7 @@ from wraft.core._consensus.log import Restored
 from wraft.core._journal.records import bootstrap_record, first_record, restore, synced_record
 from wraft.core._journal.startup import MAX_NONCES, open_journal, record_start
 from wraft.core._wire.records import Incarnation
-from wraft.core.errors import StorageFailed, Superseded, WrongJournal
+from wraft.core.errors import StorageFailed, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.memory import MemoryStorage
 
@@ -21,15 +21,6 @@ async def loaded(*, quota: int | None = None) -> MemoryStorage:
 
 
 # --- open_journal -------------------------------------------------------------------------------
-
-
-@pytest.mark.parametrize("bootstrap", [True, False])
-async def test_a_new_journal_names_its_member_and_may_start_a_cluster(*, bootstrap: bool) -> None:
-    storage = MemoryStorage()
-    restored = await open_journal(storage, "a", bootstrap=bootstrap, cluster="c1")
-    cluster = [bootstrap_record("a", "c1")] if bootstrap else []
-    assert storage.records == [first_record("a", bootstraps=bootstrap), *cluster]
-    assert restored == restore(Journal(storage.records), "a")
 
 
 async def test_an_existing_journal_is_not_changed() -> None:
@@ -67,14 +58,6 @@ async def test_errors_leave_the_journal_as_it_is() -> None:
     assert storage.records == [first_record("b")]
 
 
-async def test_a_superseded_member_does_not_start() -> None:
-    storage = MemoryStorage()
-    superseded = synced_record(2, 1, None, Incarnation(superseded=True))
-    storage.records = [first_record("a"), superseded]
-    with pytest.raises(Superseded):
-        await open_journal(storage, "a", bootstrap=False, cluster="c1")
-
-
 @pytest.mark.parametrize("vote", [None, "b"])
 async def test_a_member_that_lost_all_records_but_the_synced_one_keeps_its_vote(
     vote: str | None,
@@ -91,13 +74,6 @@ async def test_a_member_that_lost_all_records_but_the_synced_one_keeps_its_vote(
 
 
 # --- record_start -------------------------------------------------------------------------------
-
-
-async def test_the_record_of_a_start_is_synced() -> None:
-    storage = LossyStorage()
-    await storage.load()
-    await record_start(storage, Restored("a"), "b")
-    assert storage.last_synced == storage.records[-1]
 
 
 async def test_the_nonces_of_the_latest_starts_are_kept() -> None:

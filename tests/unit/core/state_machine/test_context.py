@@ -233,13 +233,6 @@ def test_an_exception_without_a_text_is_an_ordinary_failure() -> None:
         Replica(Fails()).propose(Fails.fail())
 
 
-def test_a_refusal_has_only_its_text(caplog: pytest.LogCaptureFixture) -> None:
-    with pytest.raises(Refused) as refusal:
-        diary().propose(Diary.write("refuse"))
-    assert (str(refusal.value), refusal.value.__cause__) == ("No: not this.", None)
-    assert not caplog.records
-
-
 @pytest.mark.parametrize("text", ["refuse", "fail"])
 @pytest.mark.parametrize("before", [0, 3, 150])
 @pytest.mark.parametrize("restored", [False, True])

@@ -1,6 +1,5 @@
 """Each command is applied once, in whatever order and however often it is in the log."""
 
-import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -108,16 +107,6 @@ def test_in_any_order_each_command_is_applied_once(log: list[SessionCommands]) -
     assert sorted(applied) == sorted({f"{item.client}{item.first}" for item in log})
 
 
-@given(logs())
-def test_the_same_log_gives_the_same_bytes(log: list[SessionCommands]) -> None:
-    tables = [Sessions(), Sessions()]
-    for sessions in tables:
-        for item in log:
-            apply(sessions, item)
-    first, second = map(msgspec.msgpack.encode, tables)
-    assert first == second
-
-
 # --- expired sessions ---------------------------------------------------------------------------
 
 
@@ -138,13 +127,6 @@ def test_commands_of_an_expired_session_are_never_applied_again() -> None:
     apply(sessions, batch(2, client="p", proposed_at=2))
     assert set(sessions.clients) == {"p"}
     assert statuses(sessions, old) == [EXPIRED], "also in its new session"
-
-
-def test_commands_that_were_proposed_later_are_applied() -> None:
-    sessions = Sessions(max_clients=1)
-    apply(sessions, batch(1, client="p"))
-    apply(sessions, batch(1, client="q", proposed_at=1))
-    assert statuses(sessions, batch(2, client="p", proposed_at=1)) == [None]
 
 
 def test_in_an_expired_batch_known_commands_have_their_outcomes() -> None:

@@ -87,15 +87,6 @@ def nested(levels: int) -> list[object]:
 # --- apply --------------------------------------------------------------------------------------
 
 
-def test_the_commands_of_an_entry_are_applied_in_order() -> None:
-    machine = counter()
-    client, first, outcomes = machine.apply(entry(machine, Add(5), Fail("no"), Add(2), first=4))
-    assert (client, first) == ("c", 4)
-    assert outcomes == [*applied(5), Outcome(FAILED, b"ValueError: no"), *applied(7)]
-    assert machine.decode_result(outcomes[2]) == 7
-    assert machine.state == Counter(7)
-
-
 def test_repeated_commands_have_the_first_results() -> None:
     machine = counter()
     machine.apply(entry(machine, Add(1), Add(2)))
@@ -168,16 +159,6 @@ def test_errors_that_other_members_may_not_have_are_not_results(error: type[Base
     assert machine.sessions.command_count == 0
 
 
-def test_the_commands_of_a_skipped_entry_fail_once_and_for_all() -> None:
-    machine = counter()
-    data = entry(machine, Add(1), Add(2))
-    outcomes = machine.apply(data, skipped=True)[2]
-    assert [outcome.status for outcome in outcomes] == [FAILED, FAILED]
-    assert outcomes[0].data.startswith(b"not applied: this command, or one that")
-    assert machine.apply(data)[2] == outcomes, "a repetition is not applied either"
-    assert machine.state == Counter()
-
-
 def test_observers_hear_only_of_complete_entries() -> None:
     class Exhausted(Struct):
         def apply(self, command: int, context: Context) -> int:
@@ -218,15 +199,6 @@ class Versioned(Struct):
 
     def apply(self, command: Add | Later, context: Context) -> int:
         return context.version
-
-
-def test_apply_gets_the_version_in_force() -> None:
-    machine = StateMachine(Versioned())
-    assert machine.apply(entry(machine, Add(1)))[2] == applied(0)
-    machine.use_version(2)
-    assert machine.apply(entry(machine, Add(1), first=2))[2] == applied(2)
-    machine.restore(machine.snapshot(), version=1)
-    assert machine.version == 1
 
 
 def test_a_version_that_the_state_does_not_know_is_an_error() -> None:

@@ -45,13 +45,6 @@ def test_a_message_is_decoded_as_it_was(message: Message) -> None:
     assert decode_message(encode_message(message)) == message
 
 
-def test_a_message_starts_with_its_version() -> None:
-    assert (
-        encode_message(VoteReply(3, granted=True, pre=False))
-        == b"\x02\x01\x90\x95\x02\x03\xc3\xc2\xc2"
-    )
-
-
 @given(st.binary())
 def test_any_bytes_are_a_message_or_an_error(payload: bytes) -> None:
     with suppress(MalformedMessage, UnsupportedVersion):

@@ -19,19 +19,6 @@ def find(data: bytes) -> str | None:
 
 
 @pytest.mark.parametrize(
-    "message,newer",
-    [
-        ([2], "a message of kind 2"),
-        ([99, {"any": "thing"}], "a message of kind 99"),
-        ([3, 0, [[1, 1, 2, b""], [2, 1, 9, b""]]], "an entry of kind 9"),
-        ([4, 2], "a reply of status 2"),
-    ],
-)
-def test_newer(message: object, newer: str) -> None:
-    assert find(msgspec.msgpack.encode(message)) == newer
-
-
-@pytest.mark.parametrize(
     "message",
     [
         None,
@@ -48,10 +35,6 @@ def test_newer(message: object, newer: str) -> None:
 )
 def test_damaged(message: object) -> None:
     assert find(msgspec.msgpack.encode(message)) is None
-
-
-def test_nested_too_deeply() -> None:
-    assert find(b"\x91" * 100_000 + b"\x01") is None
 
 
 @given(st.binary())

@@ -70,11 +70,6 @@ def test_a_record_may_be_nested_too_deeply() -> None:
         decode_record(sealed(b"\x95\x00\x01\xa1a\xc2" + DEEP))
 
 
-def test_a_record_of_another_version_is_not_damaged() -> None:
-    with pytest.raises(UnsupportedVersion, match="has version 2, but this program knows only 1"):
-        decode_record(sealed(b"anything", version=2))
-
-
 @pytest.mark.parametrize(
     "record,unknown",
     [

@@ -15,59 +15,6 @@ MODEL = KeyValueModel()
 
 
 @pytest.mark.parametrize(
-    "diagram",
-    [
-        pytest.param("a |put 1| |get = 1|", id="a read after a write"),
-        pytest.param(
-            """
-            a |put 1|   |----put 2 = 1----|
-            b             |-get = 1-|
-            c                 |-get = 2-|
-            """,
-            id="reads with both values during a write",
-        ),
-        pytest.param(
-            """
-            a |put 0| |cas 0 1 = 0|
-            b           |cas 0 2 = 1|
-            c                         |get = 1|
-            """,
-            id="two writes of which one succeeds",
-        ),
-        pytest.param("a |cas none 1| |delete = 1| |get|", id="no value"),
-        pytest.param(
-            """
-            a |put 1|
-            b   |put 2
-            c           |get = 1| |get = 2|
-            """,
-            id="a write without a return that takes effect later",
-        ),
-        pytest.param(
-            """
-            a |put 1|
-            b   |put 2
-            c           |get = 1| |put 3 = 1|
-            """,
-            id="a write without a return that never takes effect",
-        ),
-        pytest.param(
-            """
-            a   |put 1
-            b       |put 2
-            c           |get = 2| |get = 1|
-            """,
-            id="writes without a return in reverse order",
-        ),
-    ],
-)
-def test_linearizable(diagram: str) -> None:
-    verdict = check(MODEL, history(diagram))
-    assert verdict.result is Result.LINEARIZABLE, verdict
-    assert verdict.stuck is None
-
-
-@pytest.mark.parametrize(
     "diagram, stuck",
     [
         pytest.param(

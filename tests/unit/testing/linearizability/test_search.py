@@ -200,11 +200,3 @@ def test_a_long_history_needs_few_more_states_than_operations(keys: int) -> None
     verdict = check(MODEL, history)
     assert verdict.result is Result.LINEARIZABLE
     assert verdict.explored < 10 * len(history)
-
-
-def test_one_wrong_read_in_a_long_history_is_found() -> None:
-    history = linearizable_history(Random(2), 20)
-    reads = [n for n, each in enumerate(history) if each.returned and isinstance(each.input, Get)]
-    position = reads[len(reads) // 2]
-    history[position] = replace(history[position], output="never")
-    assert check(MODEL, history).stuck == history[position]

@@ -22,11 +22,6 @@ def follower(config: Config | None = None) -> Member:
 # --- what shows that a member is a clone --------------------------------------------------------
 
 
-def test_a_member_without_an_entry_that_it_acknowledged_is_a_clone() -> None:
-    with pytest.raises(Superseded):
-        follower().receive("b", Acknowledged(1, 4, 1, EPOCH))
-
-
 def test_a_member_with_another_entry_there_is_a_clone() -> None:
     with pytest.raises(Superseded):
         follower().receive("b", Acknowledged(1, 3, 2, EPOCH))

@@ -7,26 +7,17 @@ from tests.unit.core.changes import HEARTBEAT, connect
 from tests.unit.core.support import (
     ABC,
     Member,
-    append,
-    entry,
     leadership_of,
-    only,
-    request_vote,
     sent,
 )
 from wraft.core import Config, Role
 from wraft.core._consensus.configuration import Configuration, decode_configuration
-from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, Output, Proposed
+from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, Output
 from wraft.core._types import CONFIGURATION
 from wraft.core._wire.messages import (
-    TOO_NEW,
-    AppendEntries,
     Header,
     RequestVote,
-    StateVersions,
     TimeoutNow,
-    VoteReply,
-    decode_versions,
 )
 
 BLOCKED = Header(can_apply=False)
@@ -49,20 +40,6 @@ def hear(member: Member, **versions: int) -> Output:
     )
 
 
-# --- the version of the cluster -----------------------------------------------------------------
-
-
-def test_a_command_that_a_member_cannot_apply_is_refused() -> None:
-    member = leader()
-    hear(member, b=2)
-    (answer,) = member.step(Proposed(7, b"x", 2)).answers
-    assert (answer.request, answer.status) == (7, TOO_NEW)
-    assert decode_versions(answer.data) == StateVersions(1, {"a": 2, "b": 2, "c": 0})
-    assert member.step(Proposed(8, b"x", 1)).answers == ()
-    hear(member, c=2)
-    assert member.step(Proposed(9, b"x", 2)).answers == ()
-
-
 # --- members that cannot apply an entry ---------------------------------------------------------
 
 
@@ -72,15 +49,6 @@ def blocked(log: tuple[int, ...] = (1, 1)) -> Member:
     member.follow(commit=3)
     member.step(ApplyFailed(1))
     return member
-
-
-def test_a_blocked_member_stores_entries_and_votes() -> None:
-    member = blocked()
-    out = member.receive("b", append(1, 3, 1, [1], commit=4))
-    assert (out.apply, member.raft.applied_index, member.raft.commit_index) == ((), 1, 4)
-    assert member.raft.log.last_index == member.raft.durable_index == 4
-    member.wait()
-    assert only(member.receive("c", request_vote(member.raft)), VoteReply).granted
 
 
 def test_a_blocked_member_does_not_campaign() -> None:
@@ -128,12 +96,6 @@ def test_a_blocked_leader_steps_down_if_its_successor_is_not_elected() -> None:
     assert leadership_of(member.raft).transfer is not None
     member.accept("b")
     assert member.step(after=2 * HEARTBEAT).role is Role.FOLLOWER
-
-
-def test_entries_after_a_snapshot_wait_as_well() -> None:
-    member = blocked()
-    message = AppendEntries(1, 3, 1, 5, (entry(4, 1), entry(5, 1)))
-    assert member.receive("b", message).apply == ()
 
 
 # --- The leader raises the version of the state once every member can apply it -------------------

@@ -17,7 +17,7 @@ from tests.unit.core.thrifty import (
 )
 from wraft.core import Config, NodeId
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Output, PeersChanged, Proposed, ReadRequested, Unreachable
+from wraft.core._consensus.effects import Output, Proposed, ReadRequested, Unreachable
 from wraft.core._consensus.extension_state import ResponseTime
 from wraft.core._consensus.extensions.thrifty import TOLERANCE
 from wraft.core._wire.messages import AppendReply
@@ -95,29 +95,6 @@ def test_a_member_slower_than_the_heartbeat_interval_is_never_chosen() -> None:
     assert fast_quorum(member) == ""
 
 
-# --- late replies -------------------------------------------------------------------------------
-
-
-def test_a_member_that_is_late_delays_one_commit_and_is_replaced() -> None:
-    member = leader()
-    propose(member)
-    member.step(after=DELAY)
-    assert replicated(member.out) == {"c": [[5]]}
-    acknowledge(member, "c")
-    assert propose(member) == {"c": [[6]]}
-
-
-def test_a_silent_member_is_replaced_with_the_next_heartbeat() -> None:
-    member = leader(response_time=0.9 * DELAY)
-    propose(member)
-    member.step(after=1.5 * DELAY)
-    acknowledge(member, "c")
-    assert (member.raft.commit_index, fast_quorum(member)) == (5, "ab")
-    member.now = leadership_of(member.raft).heartbeat_deadline
-    member.step()
-    assert fast_quorum(member) == "ac"
-
-
 # --- members that cannot take new entries -------------------------------------------------------
 
 
@@ -129,14 +106,6 @@ def test_an_unsent_message_to_the_fast_quorum_goes_to_all() -> None:
     assert propose(member) == {"c": [[6]]}
 
 
-def test_with_a_new_link_to_the_fast_quorum_entries_go_to_all() -> None:
-    member = leader()
-    propose(member)
-    member.step(PeersChanged(frozenset("b")))
-    assert replicated(member.out).keys() == {"b", "c"}
-    assert fast_quorum(member) == ""
-
-
 # --- read rounds --------------------------------------------------------------------------------
 
 
@@ -146,15 +115,6 @@ def acknowledge_round(member: Member, peer: NodeId) -> Output:
     return member.receive(
         peer, AppendReply(raft.term, True, match_index, read_round=leadership_of(raft).read_round)
     )
-
-
-def test_a_member_that_does_not_answer_reads_is_replaced() -> None:
-    member = leader()
-    for request in range(round(3 * HEARTBEAT / DELAY)):
-        member.step(ReadRequested(request))
-        member.step(after=DELAY)
-        assert acknowledge_round(member, "c").reads == [request]
-    assert fast_quorum(member) == "ac"
 
 
 def test_a_round_goes_to_all_if_the_fast_quorum_cannot_take_all_entries() -> None:

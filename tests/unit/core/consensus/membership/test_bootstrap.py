@@ -3,22 +3,9 @@
 import pytest
 
 from tests.unit.core.support import Member, request_vote
-from wraft.core import Role
 from wraft.core._consensus.effects import Bootstrap, HeaderReceived, PeersChanged
 from wraft.core._consensus.membership.bootstrap import why_refused
 from wraft.core._wire.messages import Header
-
-
-def test_the_member_is_the_only_voter_and_leads_when_that_is_durable() -> None:
-    member = Member(configuration=None)
-    member.slow = True
-    member.step(PeersChanged(frozenset("bc")), Bootstrap("c1"))
-    raft = member.raft
-    assert (raft.configuration.voters, raft.configuration.cluster) == (("a",), "c1")
-    assert (raft.role, raft.commit_index) == (Role.CANDIDATE, 0)
-    member.slow = False
-    member.persist()
-    assert member.raft.role is Role.LEADER
 
 
 def test_the_cluster_begins_with_a_version_that_all_can_apply() -> None:

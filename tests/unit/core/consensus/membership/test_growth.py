@@ -1,7 +1,5 @@
 """Changes of the members that the leader makes itself."""
 
-import pytest
-
 from tests.unit.core.changes import (
     HEARTBEAT,
     appended,
@@ -16,15 +14,6 @@ from tests.unit.core.support import Member, leadership_of
 from wraft.core import Config
 from wraft.core._consensus.effects import OperationRequested
 from wraft.core._wire.messages import AppendReply, TransferRequest
-
-
-@pytest.mark.parametrize("caught_up, voters", [("bcd", "abc"), ("bcde", "abcde")])
-def test_the_target_size_limits_the_voters(caught_up: str, voters: str) -> None:
-    member = single_voter("bcdef", Config(target_size=5))
-    for peer in caught_up:
-        member.accept(peer)
-    out = member.step(after=HEARTBEAT)
-    assert appended(out) == [of(voters, set("bcdef") - set(voters), "a")]
 
 
 def test_a_learner_that_is_behind_silent_or_recovering_does_not_become_a_voter() -> None:

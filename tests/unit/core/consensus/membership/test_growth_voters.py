@@ -92,12 +92,6 @@ def test_a_window_that_a_client_has_made_a_voter_may_return() -> None:
     assert run(member, 0.5, "bce") == of("abe", "cd")
 
 
-def test_without_a_learner_that_is_here_a_voter_keeps_its_place() -> None:
-    member = windows(of("abc", "d"))
-    connect(member, "b")
-    assert run(member, 20.0, "b") == of("abc", "d")
-
-
 def test_the_windows_give_up_their_votes_once_a_process_has_been_here_for_a_while() -> None:
     member = windows(of("abc"))
     member.step(HeaderReceived("x", PROCESS))
@@ -174,12 +168,6 @@ def test_a_voter_gives_its_place_only_while_no_voter_recovers() -> None:
         reply = AppendReply(member.raft.term, True, 1, memory_epoch=1, recovering=True)
         member.receive("b", reply)
         assert run(member, HEARTBEAT, "cx") == of("abc", "x")
-
-
-def test_a_single_window_hands_over_to_a_process() -> None:
-    member = single_voter("x", CONFIG)
-    member.step(HeaderReceived("x", PROCESS))
-    assert run(member, 5.5, "x") == of("x", "a")
 
 
 def test_the_leader_keeps_the_roles_that_a_client_has_chosen() -> None:

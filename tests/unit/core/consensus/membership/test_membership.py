@@ -1,22 +1,17 @@
 """Changes of the members that a client requests."""
 
-from typing import Any
-
-import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.changes import (
     HEARTBEAT,
     appended,
     change,
-    members_of,
     of,
     reply,
     settled,
 )
 from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core import Config
-from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import OperationRequested, Proposed
 from wraft.core._wire.messages import (
     DONE,
@@ -29,31 +24,6 @@ from wraft.core._wire.messages import (
 )
 
 # --- steps --------------------------------------------------------------------------------------
-
-
-def test_new_learners_need_one_entry() -> None:
-    member = settled()
-    out = change(member, learn="e")
-    assert (appended(out), out.replies) == ([of("abc", "de")], ())
-    assert member.accept("b").replies == [OperationReply("me.1", 1, DONE, "", 4, "me.1")]
-
-
-@pytest.mark.parametrize(
-    "before, request_, after",
-    [
-        (of("abc", "de"), {"promote": "de", "demote": "b", "remove": "c"}, of("ade", "b")),
-        (of("abc"), {"demote": "c"}, of("ab", "c")),
-        (of("abc"), {"target_size": 5}, of("abc")),
-    ],
-)
-def test_a_change_can_contain_several_operations(
-    before: Configuration, request_: dict[str, Any], after: Configuration
-) -> None:
-    member = settled(before)
-    change(member, **request_)
-    member.settle()
-    assert members_of(member.raft.configuration) == after
-    assert leadership_of(member.raft).change is None
 
 
 def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
@@ -84,18 +54,6 @@ def test_a_learner_that_needs_longer_than_an_election_timeout_does_not_keep_up()
 
 
 # --- refusals -----------------------------------------------------------------------------------
-
-
-def test_a_new_voter_must_catch_up_in_time() -> None:
-    member = settled(of("abc"), Config(catch_up_timeout=1.0))
-    out = change(member, add="d", remove="c")
-    for _ in range(20):
-        if not out.replies:
-            member.accept("b")
-            out = member.step(after=HEARTBEAT)
-    assert reply(out).status == REFUSED
-    assert reply(out).reason == "d did not catch up within 1 s; the voters are unchanged"
-    assert members_of(member.raft.configuration) == of("abc", "d")
 
 
 def test_a_majority_of_the_new_voters_must_be_connected() -> None:

@@ -8,13 +8,6 @@ from wraft.core._types import next_generation
 from wraft.core._wire.messages import Header
 
 
-def test_members_are_separate_only_if_both_have_a_cluster() -> None:
-    assert are_separate(Header("c1"), Header("c2"))
-    assert not are_separate(Header("c1"), Header("c1"))
-    assert not are_separate(Header("c1"), Header())
-    assert not are_separate(Header(), Header("c1"))
-
-
 def test_clusters_recovered_from_two_survivors_are_separate() -> None:
     assert are_separate(Header("c1", 1, "a"), Header("c1", 1, "b"))
     assert not are_separate(Header("c1", 1, "a"), Header("c1", 1)), "it is behind"

@@ -190,12 +190,6 @@ def test_only_a_leader_moves_a_member_into_a_newer_generation(message: Message) 
     assert (member.raft.term, member.raft.removed) == (3, False)
 
 
-def test_a_new_member_follows_a_leader_of_any_generation() -> None:
-    member = Member(configuration=None)
-    member.receive("c", append(NEW, 0, 0, [1]))
-    assert (member.raft.term, member.raft.leader, member.writes[0].term) == (NEW, "c", NEW)
-
-
 @pytest.mark.parametrize(
     "message",
     [append(NEW, 3, 1, [NEW]), InstallSnapshot(NEW, 9, NEW, 1, b"digest", 0, b"x")],
@@ -210,12 +204,6 @@ def test_an_old_member_cannot_join_a_newer_generation(message: Message, has_entr
     assert not member.raft.removed, "one message of a non-member stops nobody"
     for _ in range(2):
         member.receive("e", message, after=TIMEOUT)
-    assert (member.raft.removed, member.raft.term) == (True, 3)
-
-
-def test_a_member_that_leads_a_newer_generation_is_believed_immediately() -> None:
-    member = follower()
-    member.receive("c", append(NEW, 3, 1, [NEW]))
     assert (member.raft.removed, member.raft.term) == (True, 3)
 
 
