@@ -10,8 +10,8 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.support import leadership_of
+from tests.unit.testing.simulation.support import raft_of
 from wraft.core import NodeId
-from wraft.core._consensus.raft import Raft
 from wraft.testing import Profile
 from wraft.testing._simulation.cluster import SimulatedCluster
 from wraft.testing._simulation.profiles import THRIFTY_DELAY
@@ -71,12 +71,6 @@ def latencies(seed: int, fault: Fault, *, thrifty: bool) -> Iterator[float]:
     for _ in range(WRITES):
         yield write(world, leader)
     assert cluster.leaders == [leader]
-
-
-def raft_of(cluster: SimulatedCluster, name: NodeId) -> Raft:
-    raft = cluster.members[name].raft
-    assert raft is not None
-    return raft
 
 
 def is_complete(cluster: SimulatedCluster) -> bool:

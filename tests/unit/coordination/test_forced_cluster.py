@@ -11,7 +11,7 @@ from typing import Any, ClassVar
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B
+from tests.unit.core.cluster import A, B, node_with
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import (
@@ -31,12 +31,11 @@ from wraft.node import Client
 def node_of(
     storage: MemoryStorage, state: Any = None, network: MemoryNetwork | None = None, name: str = A
 ) -> Node[Any]:
-    return Node(
+    return node_with(
         state or Coordination(),
-        node_id=name,
+        name,
+        network,
         storage=storage,
-        transport=(network or MemoryNetwork()).transport(),
-        config=QUICK,
         bootstrap=name == A and not storage.records,
     )
 

@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from tests.waiting import eventually
 from wraft.core import Config, Node, NodeId, Role
@@ -15,25 +15,22 @@ A, B, C = (letter * 16 for letter in "abc")
 QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3)
 
 
-def member(
+def node_with(
+    state: Any,
     node_id: NodeId = A,
+    network: MemoryNetwork | None = None,
     *,
     storage: MemoryStorage | None = None,
-    network: MemoryNetwork | None = None,
-    bootstrap: bool = False,
-    config: Config = QUICK,
-    queue: dict[int, bytes] | None = None,
-) -> Member:
+    **options: Any,
+) -> Node[Any]:
+    """Make a node in memory, with any other arguments of ``Node``. It is not started."""
+    options = {"transport": (network or MemoryNetwork()).transport(), "config": QUICK, **options}
+    return Node(state, node_id=node_id, storage=storage or MemoryStorage(), **options)
+
+
+def member(node_id: NodeId = A, **options: Any) -> Member:
     """Make a node with a key/value store. It is not started."""
-    return Node(
-        KeyValue(),
-        node_id=node_id,
-        storage=storage or MemoryStorage(),
-        transport=(network or MemoryNetwork()).transport(),
-        config=config,
-        bootstrap=bootstrap,
-        queue=queue,
-    )
+    return node_with(KeyValue(), node_id, **options)
 
 
 @asynccontextmanager

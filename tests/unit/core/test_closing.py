@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from tests.unit.core.cluster import node_with
 from tests.unit.core.test_keepers import CONFIG
 from tests.waiting import eventually
 from wraft.core import Context, Node, NoLeader, OperationRefused
@@ -30,13 +31,8 @@ class World:
         self.now = 0.0
 
     async def start(self, name: str, **options: Any) -> Node[Notes]:
-        node: Node[Notes] = Node(
-            Notes(),
-            node_id=name,
-            transport=self.network.transport(),
-            config=CONFIG,
-            wall_clock=lambda: 1e9 + self.now,
-            **{"storage": MemoryStorage(), **options},
+        node: Node[Notes] = node_with(
+            Notes(), name, self.network, config=CONFIG, wall_clock=lambda: 1e9 + self.now, **options
         )
         return await self.stack.enter_async_context(node)
 

@@ -1,13 +1,13 @@
 """A cluster and a journal belong to one app."""
 
-from typing import Any, ClassVar
+from typing import ClassVar
 
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.cluster import QUICK, A, B
+from tests.unit.core.cluster import A, B, node_with
 from tests.waiting import eventually
-from wraft.core import Context, Node, Stopped
+from wraft.core import Context, Stopped
 from wraft.core.errors import WrongApp
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
@@ -30,25 +30,12 @@ class Store(Shop):
     app_name: ClassVar[str] = "Shop"
 
 
-def member(
-    state: Shop, name: str, network: MemoryNetwork, *, bootstrap: bool = False, storage: Any = None
-) -> Node[Shop]:
-    return Node(
-        state,
-        node_id=name,
-        storage=storage or MemoryStorage(),
-        transport=network.transport(),
-        config=QUICK,
-        bootstrap=bootstrap,
-    )
-
-
 async def test_a_member_of_another_app_stops_and_the_cluster_does_not_change() -> None:
     network = MemoryNetwork()
-    async with member(Shop(), A, network, bootstrap=True) as shop:
+    async with node_with(Shop(), A, network, bootstrap=True) as shop:
         await shop.propose(1)
         before = shop.status()
-        async with member(Game(), B, network) as game:
+        async with node_with(Game(), B, network) as game:
             with pytest.raises(Stopped, match='the app "Shop", but this program is "Game"'):
                 await game.propose(5)
             after = shop.status()
@@ -59,9 +46,9 @@ async def test_a_member_of_another_app_stops_and_the_cluster_does_not_change() -
 
 async def test_an_empty_cluster_does_not_yield_to_one_of_another_app() -> None:
     network = MemoryNetwork()
-    async with member(Shop(), A, network, bootstrap=True) as shop:
+    async with node_with(Shop(), A, network, bootstrap=True) as shop:
         await shop.propose(1)
-        async with member(Game(), B, network, bootstrap=True) as game:
+        async with node_with(Game(), B, network, bootstrap=True) as game:
             await eventually(lambda: A in game.status().peers.incompatible)
             assert game.status().peers.incompatible[A].startswith('it belongs to the app "Shop"')
             assert (await game.propose(5), await shop.propose(1)) == (5, 2)
@@ -69,10 +56,13 @@ async def test_an_empty_cluster_does_not_yield_to_one_of_another_app() -> None:
 
 async def test_only_its_app_starts_on_a_journal_whatever_the_name_of_the_class() -> None:
     network, storage = MemoryNetwork(), MemoryStorage()
-    async with member(Shop(), A, network, storage=storage) as shop:
+    async with node_with(Shop(), A, network, storage=storage) as shop:
         shop.admin.bootstrap()
         await shop.propose(1)
     with pytest.raises(WrongApp, match=r'stored data .* app_name: ClassVar\[str\] = "Shop"'):
-        await member(Game(), A, network, storage=storage).__aenter__()
-    async with member(Store(), A, network, storage=storage), member(Shop(), B, network) as shop:
+        await node_with(Game(), A, network, storage=storage).__aenter__()
+    async with (
+        node_with(Store(), A, network, storage=storage),
+        node_with(Shop(), B, network) as shop,
+    ):
         assert await shop.propose(1) == 2

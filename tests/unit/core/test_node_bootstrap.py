@@ -37,16 +37,9 @@ async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
 # --- A new cluster can begin with data -----------------------------------------------------------
 
 
-def with_items(**values: str) -> KeyValue:
-    state = KeyValue()
-    for key, value in values.items():
-        state.items[key] = value
-    return state
-
-
 async def test_the_first_state_reaches_members_that_join_and_survives_a_restart() -> None:
     storage, network = MemoryStorage(), MemoryNetwork()
-    await prepare_bootstrap(storage, A, Contents(with_items(first="1"), Timeline()))
+    await prepare_bootstrap(storage, A, Contents(KeyValue({"first": "1"}), Timeline()))
     async with member(A, storage=storage, network=network), member(B, network=network) as other:
         await eventually(lambda: items(other) == {"first": "1"})
         assert await other.propose(KeyValue.put("first", "2")) == "1"
@@ -57,6 +50,6 @@ async def test_the_first_state_reaches_members_that_join_and_survives_a_restart(
 async def test_a_first_state_that_does_not_fit_starts_no_cluster() -> None:
     storage = MemoryStorage(quota=1000)
     with pytest.raises(StorageFailed):
-        await prepare_bootstrap(storage, A, Contents(with_items(first="x" * 2000), Timeline()))
+        await prepare_bootstrap(storage, A, Contents(KeyValue({"first": "x" * 2000}), Timeline()))
     async with member(A, storage=storage) as node:
         assert (node.status().voters, items(node)) == ((), {})

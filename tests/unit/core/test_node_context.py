@@ -8,7 +8,7 @@ import anyio
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.cluster import QUICK, A, B, C
+from tests.unit.core.cluster import QUICK, A, B, C, node_with
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
 from wraft.core import CommandFailed, Context, InvalidConfig, Node, Refused, command
@@ -23,10 +23,7 @@ NOON = 1.8e9
 
 
 def member(name: str = A, now: float = NOON, **options: Any) -> Node[Any]:
-    options = {"storage": MemoryStorage(), "transport": MemoryNetwork().transport(), **options}
-    return Node(
-        Table(), node_id=name, config=QUICK, bootstrap=name == A, wall_clock=lambda: now, **options
-    )
+    return node_with(Table(), name, bootstrap=name == A, wall_clock=lambda: now, **options)
 
 
 @pytest.mark.slow

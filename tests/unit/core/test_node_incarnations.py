@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, Member, items
+from tests.unit.core.cluster import A, Member, items, node_with
 from tests.unit.core.storages import LossyStorage
 from tests.waiting import eventually
-from wraft.core import Node, NodeId
+from wraft.core import NodeId
 from wraft.core._journal.records import restore
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Superseded
@@ -49,15 +49,7 @@ class Fencing(MemoryTransport):
 
 
 def member(transport: MemoryTransport, storage: MemoryStorage, rng: Random | None = None) -> Member:
-    return Node(
-        KeyValue(),
-        node_id=A,
-        storage=storage,
-        transport=transport,
-        config=QUICK,
-        bootstrap=True,
-        rng=rng,
-    )
+    return node_with(KeyValue(), storage=storage, transport=transport, bootstrap=True, rng=rng)
 
 
 def stored_incarnation(storage: MemoryStorage) -> Incarnation:

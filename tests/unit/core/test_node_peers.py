@@ -1,9 +1,9 @@
 """A node whose transport connects only to the peers that it needs."""
 
-from tests.unit.core.cluster import QUICK, A
-from wraft.core import Node, NodeId
+from tests.unit.core.cluster import node_with
+from wraft.core import NodeId
 from wraft.core.keyvalue import KeyValue
-from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.memory import MemoryNetwork
 
 
 class Selective:
@@ -27,14 +27,6 @@ class Selective:
 async def test_the_transport_knows_the_needed_peers_before_it_connects() -> None:
     for bootstrap, needed in ((False, frozenset[str]()), (True, None)):
         transport = Selective(MemoryNetwork())
-        storage = MemoryStorage()
-        node = Node(
-            KeyValue(),
-            node_id=A,
-            storage=storage,
-            transport=transport,
-            config=QUICK,
-            bootstrap=bootstrap,
-        )
+        node = node_with(KeyValue(), transport=transport, bootstrap=bootstrap)
         async with node:
             assert transport.calls == [(needed, True), "start"]

@@ -16,6 +16,7 @@ from tests.unit.core.cluster import (
     items,
     leader_of,
     member,
+    node_with,
     three,
 )
 from tests.unit.core.support import lowered
@@ -52,14 +53,7 @@ class Sum(Struct):
 
 
 def summing() -> Node[Sum]:
-    transport = MemoryNetwork().transport()
-    return Node(
-        Sum(),
-        node_id=A,
-        storage=MemoryStorage(),
-        transport=transport,
-        bootstrap=True,
-    )
+    return node_with(Sum(), bootstrap=True)
 
 
 def value(store: KeyValue) -> str | None:

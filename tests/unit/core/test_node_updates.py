@@ -8,9 +8,9 @@ from typing import Any, ClassVar, TypeAlias
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.cluster import QUICK, A, B, C
+from tests.unit.core.cluster import A, B, C, node_with
 from tests.waiting import eventually
-from wraft.core import Config, Context, Node, Role
+from wraft.core import Context, Node, Role
 from wraft.core.errors import (
     ClusterVersionTooLow,
     OutcomeUnknown,
@@ -74,9 +74,8 @@ Sum: TypeAlias = Node[Any]
 class Cluster:
     """Three members that keep their storages over a restart."""
 
-    def __init__(self, config: Config = QUICK) -> None:
+    def __init__(self) -> None:
         self.nodes: dict[str, Sum] = {}
-        self._config = config
         self._network = MemoryNetwork()
         self._storages = {name: MemoryStorage() for name in (A, B, C)}
         self._tasks: dict[str, tuple[asyncio.Task[None], asyncio.Event]] = {}
@@ -84,13 +83,8 @@ class Cluster:
     async def start(self, name: str, state: State) -> Sum:
         """Start a member with this state. If it runs, stop it before."""
         await self.stop(name)
-        node: Sum = Node(
-            state,
-            node_id=name,
-            storage=self._storages[name],
-            transport=self._network.transport(),
-            config=self._config,
-            bootstrap=name == A,
+        node = node_with(
+            state, name, self._network, storage=self._storages[name], bootstrap=name == A
         )
         started, stop = asyncio.Event(), asyncio.Event()
 
@@ -130,9 +124,9 @@ class Cluster:
 
 
 @asynccontextmanager
-async def running(program: type[Old | New], config: Config = QUICK) -> AsyncIterator[Cluster]:
+async def running(program: type[Old | New]) -> AsyncIterator[Cluster]:
     """Start three members that all run this program."""
-    cluster = Cluster(config)
+    cluster = Cluster()
     try:
         for name in (A, B, C):
             await cluster.start(name, program())

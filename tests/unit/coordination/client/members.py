@@ -6,11 +6,11 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any, TypeAlias
 
-from tests.unit.core.cluster import QUICK, A, B, C
+from tests.unit.core.cluster import A, B, C, node_with
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Node
-from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.memory import MemoryNetwork
 
 Member: TypeAlias = Node[Coordination]
 
@@ -44,14 +44,7 @@ async def three() -> AsyncIterator[Members]:
     async with AsyncExitStack() as stack:
         nodes = [
             await stack.enter_async_context(
-                Node(
-                    Coordination(),
-                    node_id=name,
-                    storage=MemoryStorage(),
-                    transport=network.transport(),
-                    config=QUICK,
-                    bootstrap=name == A,
-                )
+                node_with(Coordination(), name, network, bootstrap=name == A)
             )
             for name in (A, B, C)
         ]
@@ -70,13 +63,5 @@ async def alone() -> AsyncIterator[Cluster]:
 @asynccontextmanager
 async def member(state: Any = None) -> AsyncIterator[Node[Any]]:
     """Start a cluster of one member."""
-    node: Node[Any] = Node(
-        state or Coordination(),
-        node_id=A,
-        storage=MemoryStorage(),
-        transport=MemoryNetwork().transport(),
-        config=QUICK,
-        bootstrap=True,
-    )
-    async with node:
+    async with node_with(state or Coordination(), bootstrap=True) as node:
         yield node

@@ -162,6 +162,14 @@ def test_next_replacement(
     assert result.leave_joint().tombstones == result.tombstones
 
 
+def outcome(before: Configuration, joint: Configuration | None) -> Configuration | None:
+    """Return the members after a change, which must begin with a joint configuration."""
+    if joint is None:
+        return None
+    assert joint.outgoing == before.voters
+    return replace(joint.leave_joint(), chosen=())
+
+
 @pytest.mark.parametrize(
     "configuration, caught_up, lost, after",
     [
@@ -179,13 +187,8 @@ def test_learners_substitute_for_lost_voters_which_become_learners(
     configuration: Configuration, caught_up: str, lost: str, after: Configuration | None
 ) -> None:
     changed = next_substitution(configuration, caught_up=caught_up, lost=lost)
-    if after is None:
-        assert changed is None
-    else:
-        assert changed is not None
-        assert changed.outgoing == configuration.voters
-        assert replace(changed.leave_joint(), chosen=()) == after
-        assert not set(changed.chosen) & set(lost)
+    assert outcome(configuration, changed) == after
+    assert changed is None or not set(changed.chosen) & set(lost)
 
 
 @pytest.mark.parametrize(
@@ -204,12 +207,7 @@ def test_an_odd_number_of_processes_take_all_votes(
     configuration: Configuration, processes: str, after: Configuration | None
 ) -> None:
     changed = next_without_windows(configuration, processes)
-    if after is None:
-        assert changed is None
-    else:
-        assert changed is not None
-        assert changed.outgoing == configuration.voters
-        assert replace(changed.leave_joint(), chosen=()) == after
+    assert outcome(configuration, changed) == after
 
 
 PRIORITIES = {"a": 1, "b": 1, "c": 1, "p": 0, "w": 1, "x": 2, "y": 2}
@@ -237,12 +235,7 @@ def test_a_voter_gives_its_place_to_a_more_suitable_learner(
     configuration: Configuration, stable: str, after: Configuration | None
 ) -> None:
     changed = next_exchange(configuration, stable=stable, priorities=PRIORITIES)
-    if after is None:
-        assert changed is None
-    else:
-        assert changed is not None
-        assert changed.outgoing == configuration.voters
-        assert replace(changed.leave_joint(), chosen=()) == after
+    assert outcome(configuration, changed) == after
 
 
 @given(configurations, names, names, st.lists(st.integers(0, 2), min_size=26, max_size=26))
