@@ -180,7 +180,8 @@ spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODEL
 .PHONY: coverage
 coverage: python ## measure the test coverage of each folder of the core
 	@echo "== Running the tests of the core"
-	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios
+	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios \
+	    tests/unit/coordination/test_{quota,forced_cluster}.py
 	@for folder in packages/raft-core/src/wraft/core/{_[a-z]*/,}; do \
 	    echo "== $$folder"; \
 	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \

@@ -26,8 +26,10 @@ import msgspec
 import pytest
 from msgspec import Struct
 
+from tests.unit.core.state_machine.test_context import Large
 from wraft.core import Context, Refused, command
 from wraft.core.errors import InvalidState, NondeterminismError
+from wraft.core.unstable import check_migrate
 from wraft.testing import Replica, check_state
 
 NAMES = ["ann", "ben", "cem", "dan"]
@@ -122,6 +124,14 @@ class Game:
     @command
     def winner(self, context: Context) -> str:
         return max(set(NAMES), key=NAMES.count)
+
+    @property
+    def pairs(self) -> list[tuple[str, ...]]:
+        return list(zip(*[iter(self.players)] * 2, strict=True))
+
+    @command
+    def pair(self, context: Context) -> list[tuple[str, ...]]:
+        return self.pairs
 
     @command
     def keys(self, context: Context) -> None:
@@ -224,6 +234,7 @@ def test_nondeterminism_is_reported_by_its_line(names: str, error: str) -> None:
     [
         ("constant", "runs on import and reads the clock"),
         ("default", "runs on import and uses random numbers"),
+        ("pair", "depends on the order of a set"),
         ("remember", "the class variable Game.played has changed"),
         ("attribute", "Game.turn is not a field"),
         ("wrong_type", "breaks its annotation, so it cannot be stored: Expected `int`"),
@@ -506,3 +517,53 @@ def test_a_command_must_not_use_the_machines_time_zone_database(name: str) -> No
         Replica(Diary()).propose(getattr(Diary, name)())
     finally:
         zoneinfo.reset_tzpath(before)
+
+
+def test_a_restored_snapshot_is_no_change_outside_a_command_but_an_unstorable_value_is() -> None:
+    game = Replica(Game())
+    empty = game.machine.snapshot()
+    game.propose(Game.sit())
+    game.machine.restore(empty)
+    game.check_unchanged()
+    game.state.order.append(object())  # type: ignore[arg-type]  # the mistake
+    with pytest.raises(NondeterminismError, match="changed outside a command"):
+        game.check_unchanged()
+
+
+def test_a_state_with_its_own_snapshot_may_have_caches_and_locks_but_must_restore_it() -> None:
+    large, locked = Replica(Large()), Large()
+    vars(locked)["lock"] = threading.Lock()
+    for replica in large, Replica(locked):
+        replica.propose(1)
+        replica.machine.on_forced(7)
+        replica.propose(1)
+        assert replica.state.total == 9
+    broken = Large()
+    broken.broken = "restore"
+    with pytest.raises(NondeterminismError, match="cannot restore its own snapshot"):
+        Replica(broken).propose(1)
+
+
+class Unique:
+    @staticmethod
+    def migrate(data: dict[str, Any], version: int) -> list[str]:
+        return list(set(data["names"]))
+
+
+def test_a_migration_may_fail_but_not_depend_on_the_order_of_a_set() -> None:
+    assert check_migrate(Unique, {}, 0) is None
+    assert "depends on the order of a set" in str(check_migrate(Unique, {"names": NAMES}, 0))
+
+
+def test_an_attribute_that_a_snapshot_loses_is_named_once() -> None:
+    class Forgetful(Large):
+        def restore(self, data: bytes) -> None:
+            """Lose the total."""
+
+        def _count(self, name: str) -> None:
+            """Change no other attribute."""
+
+    forgetful = Replica(Forgetful())
+    with pytest.raises(NondeterminismError, match=r"Forgetful\.total is 1, but 0 after a snapshot"):
+        forgetful.propose(1)
+    forgetful.propose(0)

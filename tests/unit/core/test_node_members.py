@@ -84,6 +84,8 @@ async def test_refused_changes() -> None:
             await node.admin.change_members(learn=[B], expected_index=9)
         with pytest.raises(OperationRefused, match="x did not catch up within"):
             await node.admin.change_members(add=["x"])
+        with pytest.raises(OperationRefused, match="too many members"):
+            await node.admin.change_members(learn=[f"{number:0100}" for number in range(3000)])
         assert node.status().voters == (A,)
     with pytest.raises(Stopped):
         await node.admin.change_members(remove=[C])

@@ -318,3 +318,14 @@ async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
         assert items(node) == {"k": "v", "l": "v"}
         assert client.outcomes == [Outcome(APPLIED, b"\xc0")]
         assert port.proposed_at == 2
+
+
+async def test_salvage_includes_uncommitted_entries_and_leaves_the_state_alone() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        leader = leader_of(members)
+        isolate(network, leader, members)
+        logged, waiting = (leader.enqueue(KeyValue.put("k", text)) for text in "12")
+        await eventually(lambda: logged.was_proposed)
+        contents, pending = leader.salvage()
+        assert (contents.state, pending, items(leader)) == (KeyValue({"k": "1"}), (waiting,), {})

@@ -98,6 +98,8 @@ def test_reads_are_refused_if_the_state_cannot_apply_an_entry() -> None:
     rig, reads = outdated()
     with pytest.raises(StateFailed, match="entry 3"):
         rig.driver.read(5.0, reads.append)
+    with pytest.raises(StateFailed, match="entry 3"):
+        rig.driver.snapshot_of_state()
 
 
 def test_the_leader_checks_only_commands_that_need_a_newer_version_than_is_applied() -> None:

@@ -127,6 +127,8 @@ def test_too_many_bytes_are_refused_but_one_command_may_be_larger() -> None:
     large = client.add(command=bytes(5000))
     with pytest.raises(Overloaded, match="too many bytes of proposals are pending"):
         client.add(command=b"x")
+    with pytest.raises(Overloaded, match="too many bytes"):
+        client.proposals.add_many([b"x"], 0.0, TIMEOUT, lambda _: None)
     client.proposals.forget(large)
     client.add(command=bytes(4000))
     client.add(command=bytes(96))

@@ -9,6 +9,7 @@ from wraft.core._observability.fault_tolerance import Level, describe_fault_tole
 from wraft.core.status import OtherCluster
 
 FIVE = ("a", "b", "c", "d", "e")
+KEPT = dict.fromkeys(("voters", "connected"), ("@0", "@1", "@2"))
 
 
 @pytest.mark.parametrize(
@@ -143,6 +144,27 @@ FIVE = ("a", "b", "c", "d", "e")
             {"connected": ("x", "y"), "fault_tolerance": 0, "leader": None},
             Level.HALTED,
             "1 of 3 members here: writes wait until 2 are.",
+        ),
+        (KEPT, Level.SAFE, "3 of 3 keepers here: any one may fail."),
+        (
+            {**KEPT, "connected": ("@0", "@1"), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "2 of 3 keepers here: if a keeper fails, writes wait.",
+        ),
+        (
+            {**KEPT, "connected": ("@0",), "leader": None},
+            Level.HALTED,
+            "1 of 3 keepers here: too few, writes wait.",
+        ),
+        (
+            {"leader": None, "outdated_members": ("a", "b", "c")},
+            Level.HALTED,
+            "3 of 3 members here: none can apply the log, writes wait.",
+        ),
+        (
+            {"voters": ("a",), "connected": (), "awaits_voters": True},
+            Level.HALTED,
+            "1 of 3 members here: waiting for two more. Writes wait until the others vote.",
         ),
     ],
 )

@@ -79,6 +79,8 @@ def test_wrong_arguments_fail_in_mypy_and_before_the_log() -> None:
     """``mypy --strict`` reports each of these comments that it does not need."""
     with pytest.raises(TypeError, match=r"Notes.add\(text, times\): missing .* 'text'"):
         Notes.add()  # type: ignore[call-arg]  # the point
+    with pytest.raises(TypeError, match="multiple values"):
+        Notes.add("a", text="b")  # type: ignore[misc]  # the point
     with pytest.raises(TypeError, match="unexpected keyword argument 'colour'"):
         Notes.add("a", colour="red")  # type: ignore[call-arg]  # the point
     with pytest.raises(TypeError, match=r"Expected `str`, got `int` - at `\$.text`"):

@@ -145,6 +145,15 @@ def test_after_a_day_timers_run_in_order_before_the_next_command() -> None:
     assert later.propose(Diary.plan(1e6, "")) == [5]
 
 
+def test_a_timer_outlasts_many_later_ones_that_are_cancelled() -> None:
+    replica = diary()
+    replica.propose(Diary.plan(110, "ran"))
+    timers = replica.propose(Diary.plan(120, "cancelled", 50))
+    replica.machine.timeline.update(dict.fromkeys(timers))
+    replica.advance(30)
+    assert texts(replica) == ["ran"]
+
+
 def test_a_cancelled_timer_does_not_run() -> None:
     replica = diary()
     timers = replica.propose(Diary.plan(110, "ran", 50))

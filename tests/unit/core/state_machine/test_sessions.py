@@ -223,6 +223,13 @@ def test_one_group_of_clients_does_not_push_out_the_sessions_of_the_others() -> 
     assert statuses(sessions, batch(0, client="a/0", proposed_at=4)) == [EXPIRED]
 
 
+def test_a_small_group_pushes_out_the_oldest_session_of_any_group() -> None:
+    sessions = Sessions(max_clients=4)
+    for name in "member", "a/1", "b/1", "b/2", "a/2":
+        apply(sessions, batch(0, client=name, proposed_at=sessions.command_count))
+    assert sessions.clients.keys() == {"a/1", "b/1", "b/2", "a/2"}
+
+
 def test_a_command_stays_expired_when_an_older_session_of_another_group_expires() -> None:
     sessions = Sessions(max_clients=8)
     for name in ["b/1", "b/2", "c/1", "member", *(f"a/{number}" for number in range(50)), "new"]:

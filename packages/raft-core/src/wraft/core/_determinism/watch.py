@@ -1,7 +1,8 @@
 """Watches which functions a State's code calls, and which variables it changes.
 
 It uses ``sys.setprofile``, so it sees only its own thread and patches nothing in ``time`` or
-``random``. It sees no calls while another profiler is active.
+``random``. It sees no calls while another profiler is active. Python does not trace a profile
+function, so coverage cannot be measured for the code that it runs.
 """
 
 import dis
@@ -117,7 +118,7 @@ class Watch:
         if places and getattr(sys.modules.get("zoneinfo"), "TZPATH", None):
             self.error = self.error or f"{places[0]} {_ZONE_RULES}"
 
-    def _on_event(self, frame: FrameType, event: str, called: Any) -> None:
+    def _on_event(self, frame: FrameType, event: str, called: Any) -> None:  # pragma: no cover
         if event == "c_call":
             owner = getattr(called, "__self__", None)
             if owner is _SHARED_RANDOM:
@@ -133,7 +134,7 @@ class Watch:
         elif event == "call":
             self._on_call(frame)
 
-    def _on_call(self, frame: FrameType) -> None:
+    def _on_call(self, frame: FrameType) -> None:  # pragma: no cover
         code = frame.f_code
         if code is _SEED and frame.f_locals["a"] is None:
             self._found(frame, _RANDOM)
@@ -145,11 +146,11 @@ class Watch:
             if self._is_own(frame) and self._caller(frame) is not None:
                 self._note_code(frame)
 
-    def _found(self, frame: FrameType, error: str) -> None:
+    def _found(self, frame: FrameType, error: str) -> None:  # pragma: no cover
         if self.error is None and (caller := self._caller(frame)) is not None:
             self.error = f"{caller.f_code.co_filename}:{caller.f_lineno} {error}"
 
-    def _caller(self, innermost: FrameType) -> FrameType | None:
+    def _caller(self, innermost: FrameType) -> FrameType | None:  # pragma: no cover
         """Return the user's frame that led to this call, or None if the user is not to blame.
 
         A library may read the clock for its own purposes. If that affects the state, the second run
@@ -168,16 +169,16 @@ class Watch:
             frame = frame.f_back
         return found
 
-    def _is_own(self, frame: FrameType) -> bool:
+    def _is_own(self, frame: FrameType) -> bool:  # pragma: no cover
         return self._is_own_file(_module_of(frame), frame.f_code.co_filename)
 
-    def _is_own_file(self, module: str, file: str) -> bool:
+    def _is_own_file(self, module: str, file: str) -> bool:  # pragma: no cover
         package = module.partition(".")[0]
         if package in sys.stdlib_module_names or module.startswith("wraft.core."):
             return False
         return package in self._packages or "-packages" not in file
 
-    def _note_code(self, frame: FrameType) -> None:
+    def _note_code(self, frame: FrameType) -> None:  # pragma: no cover
         code, namespace = frame.f_code, frame.f_globals
         self.ran[code] = namespace
         for name, line in _globals_of(code):
@@ -208,17 +209,17 @@ class Watch:
                     self._variables.setdefault(what, (vars(base), name, _fingerprint(value)))
 
 
-def _module_of(frame: FrameType) -> str:
+def _module_of(frame: FrameType) -> str:  # pragma: no cover
     return str(frame.f_globals.get("__name__", ""))
 
 
-def _error_for(function: str, caller: FrameType) -> str | None:
+def _error_for(function: str, caller: FrameType) -> str | None:  # pragma: no cover
     if (rule := _FORBIDDEN_WITH.get(function)) and _passes_at_most(caller, rule[0]):
         return rule[1]
     return _FORBIDDEN.get(function)
 
 
-def _passes_at_most(frame: FrameType, arguments: int) -> bool:
+def _passes_at_most(frame: FrameType, arguments: int) -> bool:  # pragma: no cover
     """Inspect the current call in `frame`, because profile functions get no arguments."""
     operation, number = frame.f_code.co_code[frame.f_lasti : frame.f_lasti + 2]
     return dis.opname[operation] in {"PRECALL", "CALL"} and number <= arguments
@@ -230,7 +231,7 @@ def _name_of(function: Any) -> str:
 
 
 @lru_cache(maxsize=1024)
-def _globals_of(code: CodeType) -> tuple[tuple[str, int | None], ...]:
+def _globals_of(code: CodeType) -> tuple[tuple[str, int | None], ...]:  # pragma: no cover
     """Return the global variables that this code uses, each with its first line."""
     lines: dict[str, int | None] = {}
     for one in dis.get_instructions(code):
