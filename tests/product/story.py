@@ -328,7 +328,7 @@ class Story:
 
     def _is_destroyed(self, page: Element) -> bool:
         is_orphaned = self.keys[-1] in self.orphaned and "made a new link for" in page.text
-        return is_orphaned or bool(page.find("needs-sender"))
+        return is_orphaned or bool(page.find("needs-sender") or page.find("only-borrowed"))
 
     async def _check_destroyed(self) -> None:
         """Nobody has the newest link's list. People must still be able to read what they had."""

@@ -7,6 +7,7 @@ import time
 from collections.abc import Awaitable, Callable
 from unittest.mock import patch
 
+import anyio
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
@@ -53,11 +54,14 @@ async def set_aside(devices: Devices, browser: Browser) -> Browser:
 
 
 async def borrowed(devices: Devices, browser: Browser) -> Browser:
-    await (await devices.add()).app.member.propose(Add(-2))
+    lender = await devices.add()
+    await lender.app.member.propose(Add(-2))
     await devices.close(browser)  # the only voter
     newcomer = await devices.add()
     assert newcomer.session.room.borrowed
-    return await file(devices, newcomer)
+    await devices.close(lender)
+    await anyio.sleep(2)
+    return await open_download(devices, newcomer, "save-borrowed")
 
 
 async def daily_version(devices: Devices, browser: Browser) -> Browser:

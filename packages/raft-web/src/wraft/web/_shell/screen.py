@@ -135,6 +135,10 @@ _SPLIT: Final = (
     "There are two versions of this {noun}: some devices continued without the others. Decide "
     "which one to keep, then switch over the devices that have the other."
 )
+_ONLY_BORROWED: Final = (
+    "Nobody who has this {noun} is here, and this device has not stored it yet. If they do not "
+    "come back, save it and open the file under “Your {noun}s”."
+)
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
     "forked": (
@@ -185,6 +189,9 @@ def _delays(facts: Facts) -> Iterator[Banner]:
         return
     if (text := facts.connection_error) and status.leader is None:
         yield Banner("connection-error", text, {}, "transient", links_to_check=not facts.is_offline)
+    elif facts.is_borrowed and not (status.voters or status.peers.in_cluster or facts.replacement):
+        text = _ONLY_BORROWED.format(noun=facts.noun)
+        yield Banner("only-borrowed", text, {"save-borrowed": "Save as a file"}, "calm")
     elif facts.may_recover and not (facts.is_kept or status.connected or facts.replacement):
         text = f"This {facts.noun} is paused until the others open it again."
         if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.

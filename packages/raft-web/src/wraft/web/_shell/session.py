@@ -294,6 +294,7 @@ class Session:
         return {
             **self.menu.actions,
             "accept-replay": self._ask_to_accept_replay,
+            "save-borrowed": self._save_file,
             "open-new-link": self.new_link.open,
             "add-left-behind": self.new_link.add_left_behind,
             "offered-new-link": self.new_link.open_dialog,
