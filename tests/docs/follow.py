@@ -71,8 +71,10 @@ class Shell:
         # Before a prompt, a shell reports the programs that have ended, and forgets them.
         self._process.stdin.write(f"jobs > /dev/null\n{script}\necho '{mark}'$?\n")
         self._process.stdin.flush()
-        end = time.monotonic() + 2 * TIMEOUT
+        seen, end = None, 0.0
         while mark not in (output := self._output.read_text()[before:]):
+            if output != seen:  # A build may take long, but it reports its progress.
+                seen, end = output, time.monotonic() + 2 * TIMEOUT
             assert self._process.poll() is None, f"the shell has ended: {output}"
             assert time.monotonic() < end, f"no end of\n{script}\n{output}"
             time.sleep(0.02)

@@ -175,7 +175,7 @@ def test_updating_a_process(reader: Reader, tmp_path: Path) -> None:
     options = f"--key-file key --listen :{reader.port} --target-size 1"
     reader.open("updates", {"--data a ...": f"--data a {options} &"})
     reader.shell("wraft new --out key")
-    programs = [block.code for block in blocks_of(reader.text) if "class Sell" in block.code]
+    programs = [block.code for block in blocks_of(reader.text) if "def sell" in block.code]
     for version, program in enumerate(programs, 1):
         (tmp_path / "work/shop.py").write_text(program)
         reader.run("wraft run")

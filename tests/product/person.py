@@ -354,7 +354,8 @@ class Person:
         if page.text_of("question-title").startswith("Replace the copy"):
             await self.press("confirm")
         page = await self.app()
-        for name in "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link":
+        offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
+        for name in *offers, "use-update":
             if page.find(name):
                 await self.press(name)
                 return

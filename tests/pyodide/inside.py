@@ -6,7 +6,7 @@ from unittest.mock import patch
 
 import pytest
 
-PACKAGES = ("pytest", "pytest-timeout", "hypothesis")
+PACKAGES = ("pytest", "pytest-timeout", "hypothesis", "click")
 """What must be installed there."""
 
 LEFT_OUT = (
@@ -20,13 +20,13 @@ LEFT_OUT = (
         "interrupted_thread",
         "watch_of_a_thread",
     ),  # and no threads.
-    "entry_point",  # of wraft.node, which needs processes
 )
 """Parts of the names of tests."""
 
 ARGUMENTS = (
     *("-q", "-p", "no:faulthandler", "-o", "cache_dir=build/pyodide-cache"),
     "--timeout=0",  # It has neither signals nor threads. The calling test has a timeout.
+    "--ignore=tests/unit/coordination/test_entry_point.py",  # wraft.node needs processes.
     *("-k", " and ".join(f"not {name}" for name in LEFT_OUT)),
 )
 

@@ -27,23 +27,22 @@ def snapshot_index(window: Window) -> int:
     return int(window.fact("snapshot-index"))
 
 
-def write_until_compacted(window: Window, other: Window) -> None:
-    """Fill and clear the list until both logs are compacted: the leader may change meanwhile.
+def write_until_compacted(window: Window, other: Window) -> int:
+    """Fill and clear the list until neither log has the entries that follow its current end.
 
-    The leader's must be compacted in the last round. Otherwise so many entries could follow its
-    snapshot that a returning window takes one of its own.
+    Returns the index of the older snapshot. A round is larger than a log's trailing entries.
     """
+    first_round = 0
     for _ in range(20):
-        before = {one: snapshot_index(one) for one in (window, other)}
         window.page.evaluate(TYPE_MANY, ROUND)
         expect(window.items).to_have_count(ROUND)
         expect(window.pending).to_have_count(0)
         window.page.locator(".toggle-all").dispatch_event("click")
         window.page.locator(".clear-completed").dispatch_event("click")
         expect(window.items).to_have_count(0)
-        leader = window if window.fact("role") == "leader" else other
-        if all(map(snapshot_index, before)) and snapshot_index(leader) > before[leader]:
-            return
+        first_round = first_round or int(window.fact("last-log-index"))
+        if (older := min(snapshot_index(window), snapshot_index(other))) > first_round:
+            return older
     raise AssertionError("3 MB of items were written, and nothing was compacted")
 
 
@@ -53,16 +52,13 @@ def test_a_window_that_missed_compacted_entries_gets_a_snapshot(
 ) -> None:
     leader, other, away = quick_cluster.by_role()
     away.close()
-    write_until_compacted(leader, other)
+    compacted = write_until_compacted(leader, other)
     leader.add("kept")
 
     away.open(quick_cluster.fragment)
     away.wait_for("running")
     away.expect_titles("kept")
-    # Members take snapshots at different entries, so it has received this one.
-    sent = snapshot_index(away)
-    assert sent > 0
-    assert sent in {snapshot_index(leader), snapshot_index(other)}
+    assert snapshot_index(away) >= compacted  # A slow member may have taken another one since.
     away.add("from the one that was away")
 
     for window in quick_cluster.windows:

@@ -45,7 +45,7 @@ def test_a_lesson_plays_and_shows_the_code(page: Page, url: str, errors: list[st
     expect(page.locator("#lesson-place")).to_have_text("2 of 5")
     expect(page.locator("#lesson-text")).to_contain_text("S5 does not start an election yet")
     page.get_by_role("button", name="Show the code").click()
-    expect(page.locator("#code-text")).to_contain_text("def campaign(raft: RaftState)")
+    expect(page.locator("#code-text")).to_contain_text("def campaign(raft: RaftState")
     page.get_by_role("button", name="Close").click()
     for width, scheme in SHAPES:
         assert violations(page, width, scheme) == []
