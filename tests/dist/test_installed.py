@@ -89,7 +89,15 @@ def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path)
     (app / "package.json").write_text("{}")
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     run(environment.folder / "bin/wraft", "web", "release", cwd=app)
-    command = (environment.folder / "bin/wraft", "web", "build", app, "--out", "site")
+    command = (
+        environment.folder / "bin/wraft",
+        "web",
+        "build",
+        app,
+        "--out",
+        "site",
+        "--no-brotli",
+    )
     run("env", f"XDG_CACHE_HOME={app / 'cache'}", *command, "--wheels", archives, cwd=app)
     assert "tally" in (app / "site/tally/index.html").read_text()
 
