@@ -80,6 +80,7 @@ def test_the_workflow_of_the_aiortc_example_installs_all_that_it_needs(tmp_path:
 
 
 @pytest.mark.nightly
+@pytest.mark.timeout(900)  # Brotli starts with an empty cache.
 def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path) -> None:
     environment = install("wraft-web[build]")
     app = environment.folder / "tally"
@@ -89,15 +90,7 @@ def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path)
     (app / "package.json").write_text("{}")
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     run(environment.folder / "bin/wraft", "web", "release", cwd=app)
-    command = (
-        environment.folder / "bin/wraft",
-        "web",
-        "build",
-        app,
-        "--out",
-        "site",
-        "--no-brotli",
-    )
+    command = (environment.folder / "bin/wraft", "web", "build", app, "--out", "site")
     run("env", f"XDG_CACHE_HOME={app / 'cache'}", *command, "--wheels", archives, cwd=app)
     assert "tally" in (app / "site/tally/index.html").read_text()
 

@@ -334,6 +334,8 @@ class Story:
         """Nobody has the newest link's list. People must still be able to read what they had."""
         readable = ""
         for person in self._people.values():
+            if button := (page := await person.look()).find("save-borrowed"):
+                await self.check_file(await person.device.download(button) or "", page, person.key)
             for key in self.keys:
                 await person.visit(key)
                 await self.wait(_PAUSE)

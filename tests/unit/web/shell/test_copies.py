@@ -59,6 +59,7 @@ async def borrowed(devices: Devices, browser: Browser) -> Browser:
     await devices.close(browser)  # the only voter
     newcomer = await devices.add()
     assert newcomer.session.room.borrowed
+    assert not newcomer.session.screen().banners
     await devices.close(lender)
     await anyio.sleep(2)
     return await open_download(devices, newcomer, "save-borrowed")
