@@ -323,6 +323,21 @@ def test_a_member_replaces_a_frozen_leader_only_when_the_keeper_misses_it(
         assert bool(sent(member.receive("@0", reply), RequestVote)) == late
 
 
+@pytest.mark.parametrize("silence,again", [(1.0, False), (2.999, True)])
+def test_a_member_polls_again_early_only_if_the_keeper_is_about_to_miss_an_idle_leader(
+    silence: float, again: bool
+) -> None:
+    member, storage, keeper = Member(configuration=ONE), StoredKeeper().storage, Keeper()
+    timeout = member.raft.config.election_timeout
+    keeper.answer(storage, "b", Header("c"), AppendEntries(1, 1, 1, 1, (), idle=True), 0.0)
+    member.step(PeersChanged(frozenset({"@0"})))
+    [poll] = sent(member.wait(), FetchLog)
+    reply = keeper.answer(storage, "a", Header("c"), poll, silence * timeout)
+    assert reply is not None
+    member.receive("@0", reply)
+    assert bool(sent(member.step(after=0.999 * timeout), FetchLog)) == again
+
+
 # --- while members and keepers both vote ----------------------------------------------------------
 
 

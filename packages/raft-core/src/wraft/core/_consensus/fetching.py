@@ -234,12 +234,25 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
     timeout = raft.config.election_timeout * (3 if reply.leader_is_idle else 1)
     if reply.leader_silence is None or reply.leader_silence >= 1000 * timeout:
         current.free.add(keeper)
+    elif reply.leader_is_idle:
+        _poll_again_after(raft, timeout - reply.leader_silence / 1000)
     # Voters that are not keepers answer a pre-vote only if they have no leader.
     if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
         raft.keepers.poll = None
         # The reply of the only voter says all that a pre-vote would.
         would_win = configuration.all_voters == {keeper} and not _is_ahead(raft, reply)
         election.on_election_timeout(raft, pre_vote=not would_win)
+
+
+def _poll_again_after(raft: RaftState, seconds: float) -> None:
+    """Bring the next poll forward, if a keeper is about to time out on an idle leader.
+
+    Members get only every other idle heartbeat, so they can time out just before the keepers do.
+    """
+    timeout = raft.config.election_timeout
+    if seconds < timeout:
+        due = raft.now + seconds + timeout * raft.rng.random()
+        raft.election_deadline = min(raft.election_deadline, due)
 
 
 def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
