@@ -92,7 +92,15 @@ class ChromiumDevice:
             await self.close()
 
     async def reload(self) -> None:
-        await self._pages[-1].reload(wait_until="commit")
+        async with asyncio.timeout(TIMEOUT / 1000):
+            while True:
+                try:
+                    await self._pages[-1].reload(wait_until="commit")
+                except Error as error:  # Chromium refuses while another navigation commits.
+                    if "Not attached to an active page" not in error.message:
+                        raise
+                else:
+                    return
 
     async def click(self, element: Element, *, double: bool = False) -> None:
         action = 'dispatchEvent(new MouseEvent("dblclick"))' if double else "click()"
