@@ -37,6 +37,13 @@ INSTALL = """async () => {
     if (!installing) return "redundant";
     return new Promise((done) => { installing.onstatechange = () => done(installing.state); });
 }"""
+LATE_ANSWER = """
+const { update } = ServiceWorkerRegistration.prototype;
+const answered = new Promise((done) => { window.answer = done; });
+ServiceWorkerRegistration.prototype.update = function () {
+    setTimeout(() => { window.isLate = true; }, 7000);
+    return answered.then(() => update.call(this));
+};"""
 
 
 def open_kept(context: BrowserContext, site: Site) -> Page:
@@ -204,6 +211,21 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         until(page, is_removed)
         page.close()
     assert errors == []
+
+
+def test_a_reload_brings_the_newest_version_on_a_slow_device(
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+) -> None:
+    folder = shutil.copytree(served.folder, tmp_path / "site")
+    with serve(folder) as site:
+        page = open_kept(browser_with_workers, site)
+        page.add_init_script(LATE_ANSWER)
+        page.reload(wait_until="commit")
+        until(page, lambda: page.evaluate("window.isLate"))
+        (folder / "counter/index.html").write_text(publish(folder, "newer"), encoding="utf-8")
+        page.evaluate("answer()")
+        expect(page).to_have_title("newer")
+        page.close()
 
 
 @pytest.mark.both

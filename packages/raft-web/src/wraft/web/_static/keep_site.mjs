@@ -10,6 +10,7 @@ const warning = document.querySelector('[data-part="altered"]');
 const HOUR = 3_600_000;
 const RETRY = 15_000; // between two checks while this version cannot continue
 const TIMEOUT = 5000; // for the host's first answer
+const BACKGROUND_TIMEOUT = 30_000; // answers are late while a slow device starts Python
 
 // The host's version, if the worker cannot cache it because the host alters its files.
 let uncachedVersion;
@@ -31,10 +32,10 @@ async function ownRegistration() {
 
 // Waits until the worker has the host's current version, and returns whether that succeeded.
 // Until then, a reload would get the old page from the old worker.
-export async function install() {
+export async function install(timeout = TIMEOUT) {
   const registration = await ownRegistration();
   if (!registration) return true;
-  const late = new Promise((done) => setTimeout(done, TIMEOUT));
+  const late = new Promise((done) => setTimeout(done, timeout));
   const answered = await Promise.race([registration.update().catch(() => {}), late]);
   const worker = registration.installing ?? registration.waiting;
   if (!worker) return Boolean(answered);
@@ -53,7 +54,7 @@ async function nextVersion() {
     worker.postMessage("version", [port2]);
     return new Promise((done) => {
       port1.onmessage = ({ data }) => done(data);
-      setTimeout(done, TIMEOUT);
+      setTimeout(done, BACKGROUND_TIMEOUT);
     });
   }
   const options = { cache: "no-cache", signal: AbortSignal.timeout(TIMEOUT) };
@@ -65,7 +66,7 @@ async function nextVersion() {
 
 // Reloads the page if the host has another version. Returns the outcome; see `requestUpdate`.
 async function update() {
-  const installed = await install();
+  const installed = await install(BACKGROUND_TIMEOUT);
   const next = await nextVersion();
   if (!next || next === version) return next && installed ? "stale" : "failed";
   // Each step is taken once: the servers of a host may disagree, which must not cause a loop.
