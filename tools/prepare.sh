@@ -20,7 +20,8 @@ give_up() {
     exit 1
 }
 
-have() { command -v "$1" >/dev/null 2>&1; }
+# Unlike `command -v`, this ignores the functions below.
+have() { type -P "$1" >/dev/null; }
 
 as_root() {
     if [ "$(id -u)" -eq 0 ]; then

@@ -60,6 +60,13 @@ def test_it_does_nothing_if_nothing_is_missing(programs: Path) -> None:
         assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
 
 
+def test_it_installs_every_missing_browser(programs: Path) -> None:
+    add_program(programs, "id", "echo 0")
+    add_program(programs, "apt-get")
+    installed = prepare(programs, "browser").stdout.split()
+    assert {"chromium", "firefox-esr", "webkit2gtk-driver"} <= set(installed)
+
+
 def test_an_old_python_is_not_used(programs: Path) -> None:
     add_program(programs, "python3", "exit 1")
     result = prepare(programs, "venv")
