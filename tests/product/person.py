@@ -195,8 +195,16 @@ class Person:
             page = await self.app()
             buttons = [button for one in page.all(".banner") for button in one.all("<button")]
             others = page.all("try-again") + page.all(".retry")
-            await self.click(pick(buttons + others, number))
+            await self._answer(page, pick(buttons + others, number))
         await self.press("cancel" if number == 3 else "confirm")
+
+    async def _answer(self, page: Element, button: Element) -> None:
+        """Press a button. "Keep mine" deliberately replaces the text that is quoted next to it."""
+        for note in page.all(".note"):
+            if button.text == "Keep mine" and note.find(".retry") is button:
+                for theirs in re.findall(r"item\d+", note.text):
+                    self._oracle.on_removed(theirs)
+        await self.click(button)
 
     async def do_force(self, _: int) -> None:
         await self.choose("force-new-cluster")
@@ -364,8 +372,6 @@ class Person:
         elif "eload" in page.text_of("problem"):
             await self.device.reload()
         elif page.find(".retry"):
-            for theirs in re.findall(r"item\d+", page.all(".failed")[0].text_of(".note")):
-                self._oracle.on_removed(theirs)
-            await self.press(".retry")
+            await self._answer(page, page.all(".retry")[0])
         elif page.find("old-version") and page.text_of("saving").startswith("Saved"):
             await self.press("add-old-version", "confirm")
