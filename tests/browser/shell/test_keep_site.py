@@ -44,6 +44,9 @@ ServiceWorkerRegistration.prototype.update = function () {
     setTimeout(() => { window.isLate = true; }, 7000);
     return answered.then(() => update.call(this));
 };"""
+SLOW_INSTALLATION = """
+addEventListener("install", (event) => event.waitUntil(navigator.locks.request("slow", () => {})));
+"""
 
 
 def open_kept(context: BrowserContext, site: Site) -> Page:
@@ -211,6 +214,44 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         until(page, is_removed)
         page.close()
     assert errors == []
+
+
+@pytest.mark.both
+def test_a_version_opens_offline_even_if_a_page_was_opened_during_its_download(
+    browser_with_workers: BrowserContext, served: Site, tmp_path: Path
+) -> None:
+    folder = shutil.copytree(served.folder, tmp_path / "site")
+    with serve(folder) as site:
+        first = open_kept(browser_with_workers, site)
+        first.evaluate("void navigator.locks.request('slow', () => new Promise(() => {}))")
+        text = publish(folder, "newer")
+        site.add("/sw.js", (folder / "sw.js").read_text("utf-8") + SLOW_INSTALLATION)
+        site.add("/counter/", text)
+        has_begun = "caches.keys().then(all => all.filter(one => !one.endsWith('/')).length > 1)"
+        until(first, lambda: first.evaluate(f"{UPDATE}, {has_begun}"))
+        page = browser_with_workers.new_page()
+        page.goto(site.url("#overview"), wait_until="commit")
+        wait_for(page, "overview")
+        address = first.url
+        first.close()
+        expect(page.get_by_test_id("update")).to_be_visible()
+        page.close()
+    page = browser_with_workers.new_page()
+    page.goto(address, wait_until="commit")
+    wait_for(page, "running")
+    expect(page).to_have_title("newer")
+    expect(page.get_by_test_id("total")).to_have_text("1")
+
+
+@pytest.mark.both
+def test_incomplete_settings_do_not_replace_the_cached_ones(
+    browser_with_workers: BrowserContext, site: Site
+) -> None:
+    page = open_kept(browser_with_workers, site)
+    site.add("/site.json", '{"introd')
+    page.reload(wait_until="commit")
+    wait_for(page, "running")
+    expect(page.get_by_test_id("total")).to_have_text("1")
 
 
 def test_a_reload_brings_the_newest_version_on_a_slow_device(

@@ -43,11 +43,18 @@ async function fetchFile(path) {
   return response;
 }
 
+// The settings have no digest, so parsing them shows that they are complete.
+async function fetchSettings(signal) {
+  const response = await fetch(`${scope}site.json`, { cache: "no-cache", signal });
+  if (!response.ok) throw new Error(`${scope}site.json is missing`);
+  return new Response(JSON.stringify(await response.json()));
+}
+
 // Each step is idempotent: if the site is not complete yet, the browser tries again later.
 async function install() {
   const cache = await caches.open(name);
   await Promise.all(PAGES.map(async (path) => cache.put(scope + path, await fetchPage(path))));
-  await cache.add(new Request(`${scope}site.json`, { cache: "no-cache" }));
+  await cache.put(`${scope}site.json`, await fetchSettings());
   for (const path of FILES) {
     await cache.put(scope + path, (await caches.match(scope + path)) ?? (await fetchFile(path)));
   }
@@ -71,6 +78,8 @@ async function tellWindows(altered) {
 async function removeUnused() {
   const used = (await navigator.locks.query()).held.map((lock) => lock.name);
   for (const other of await caches.keys()) {
+    // No window uses the next version yet, and its worker would not notice the loss of its cache.
+    if (registration.installing || registration.waiting) return;
     const ours = other.startsWith(scope) && !other.includes("/", scope.length);
     if (ours && other !== name && !used.includes(other)) await caches.delete(other);
   }
@@ -79,9 +88,8 @@ async function removeUnused() {
 // The owner of the site may change its settings without a new version.
 async function settings(request) {
   const cache = await caches.open(name);
-  const signal = AbortSignal.timeout(3000);
-  const response = await fetch(request, { signal }).catch(() => Response.error());
-  if (!response.ok) return (await cache.match(request)) ?? response;
+  const response = await fetchSettings(AbortSignal.timeout(3000)).catch(() => {});
+  if (!response) return (await cache.match(request)) ?? fetch(request);
   await cache.put(request, response.clone()).catch(() => {}); // the storage may be full
   return response;
 }
