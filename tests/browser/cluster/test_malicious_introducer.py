@@ -40,7 +40,7 @@ def test_huge_frames_do_not_freeze_a_page(
         {"type": "ice_servers", "ice_servers": servers},
         {"type": "signal", "sender": "0" * 16, "body": [[]] * 2_000_000},
         *({"type": "joined", "member": member} for member in ("0" * 16, "z-00000000")),
-        {"type": "refused", "code": "replaced", "message": "", "fatal": False},
+        *[{"type": "refused", "code": "replaced", "message": "", "fatal": False}] * 3,
     ):
         malicious.send_to_all(json.dumps(frame))
     expect(window.by_id("message")).to_contain_text("has seen this device twice")

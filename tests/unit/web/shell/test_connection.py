@@ -1,12 +1,10 @@
 """Which part of the way to the other devices fails."""
 
-import re
-
 import pytest
 
 from tests.unit.statuses import make_status
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
-from wraft.transport.webrtc import IntroducerRejected, PeerJoined, PeerLeft, TransportEvent
+from wraft.transport.webrtc import PeerLeft
 from wraft.web._shell.network import (
     INCOMPATIBLE,
     UNREACHABLE,
@@ -32,24 +30,6 @@ def test_a_device_without_a_direct_path_is_reported_until_it_is_reached_or_leave
     assert failures.describe("joined", None) == UNREACHABLE
     failures.on_event(end)
     assert failures.describe("joined", None) == ""
-
-
-# --- The notices about a clone of this member ----------------------------------------------------
-
-
-@pytest.mark.parametrize(
-    "event, pattern",
-    [
-        (IntroducerRejected("", "replaced", "", fatal=True), "If a copy .* Use only one copy"),
-        (PeerJoined("a"), ""),
-    ],
-)
-def test_the_user_is_warned_if_the_introducer_sees_a_copy(
-    event: TransportEvent, pattern: str
-) -> None:
-    notice = event_notice(event)
-    assert re.search(pattern, notice)
-    assert bool(notice) is bool(pattern)
 
 
 # --- The notices about windows with another version of the page ----------------------------------

@@ -13,7 +13,7 @@ import pytest
 from tests.unit.web.shell.browser import Add, Browser
 from wraft.core import Refused, name_of
 from wraft.storage.indexeddb import journal_name
-from wraft.transport.webrtc import NotAuthenticated
+from wraft.transport.webrtc import IntroducerRejected, NotAuthenticated
 from wraft.web._shell.member_runner import identify_member, voter_priority
 from wraft.web._shell.page.messages import Message
 from wraft.web._shell.storage.cluster_store import last_bookmark
@@ -108,6 +108,14 @@ async def test_failures_are_messages(window: Browser) -> None:
     assert window.messages[0].endswith("(2 times)")
     window.transport_event(NotAuthenticated("b"))
     assert "somebody changes messages" in window.messages[-1]
+
+
+async def test_only_repeated_displacement_at_an_introducer_warns_of_a_copy(window: Browser) -> None:
+    for address in ["ws://a", "ws://b", "ws://c"] * 2:  # Two earlier tabs thaw.
+        window.transport_event(IntroducerRejected(address, "replaced", "", fatal=True))
+    assert not window.messages
+    window.transport_event(IntroducerRejected("ws://a", "replaced", "", fatal=True))
+    assert "Use only one copy" in window.messages[-1]
 
 
 async def test_a_change_that_the_browser_has_no_space_for_is_made_with_a_warning(

@@ -6,6 +6,7 @@ connects to them directly or through a relay.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
@@ -49,6 +50,14 @@ OLD_COPY: Final = (
     "Check that the newest changes of the others are here."
 )
 
+_CLONED: Final = (
+    "The meeting server has seen this device twice. If a copy of this browser profile, or "
+    "of this machine, runs in another place, close it. Use only one copy."
+)
+_CLONE_DISPLACEMENTS: Final = 3
+"""Displacements at one introducer before the user is warned. A clone causes one every few seconds.
+A tab that thaws may cause a single one, before it learns that this tab has taken over."""
+
 
 class Network:
     """The transports for one cluster key. `MemberRunner` describes the arguments."""
@@ -63,6 +72,7 @@ class Network:
         self._document = document
         self._connect_keepers = connect_keepers
         self._failures = ConnectionFailures()
+        self._displacements = Counter[str]()
         urls = introducer_urls(document.settings.introducer, document.address)
         self.direct = connect(urls, key, on_event=self._on_event)
         self.keepers: KeeperTransport | None = None
@@ -100,6 +110,10 @@ class Network:
         self._failures.on_event(event)
         if warning := event_notice(event):
             self._document.messages.show(warning)
+        elif isinstance(event, IntroducerRejected) and event.code == "replaced":
+            self._displacements[event.address] += 1
+            if self._displacements[event.address] >= _CLONE_DISPLACEMENTS:
+                self._document.messages.show(_CLONED)
         self._document.redraw()
 
 
@@ -149,11 +163,6 @@ def event_notice(event: TransportEvent) -> str:
         )
     if isinstance(event, ConnectionFailed) and event.reason is LossReason.INCOMPATIBLE:
         return INCOMPATIBLE
-    if isinstance(event, IntroducerRejected) and event.code == "replaced":
-        return (
-            "The meeting server has seen this device twice. If a copy of this browser profile, or "
-            "of this machine, runs in another place, close it. Use only one copy."
-        )
     return ""
 
 
