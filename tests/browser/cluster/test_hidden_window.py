@@ -33,7 +33,8 @@ DEFAULTS = {
 }
 """Default preferences of Firefox, which Playwright changes."""
 SECONDS_HIDDEN = 60
-OPEN_TAB = "() => { window.open('about:blank'); }"
+OPEN_TAB = "() => { window.open('about:blank', '', 'noopener'); }"
+"""Without `noopener`, a page that Playwright controls gets no `visibilitychange` in Chromium."""
 COUNT_FRAMES = """() => {
     window.frames_drawn = 0;
     const next = () => { window.frames_drawn += 1; requestAnimationFrame(next); };
@@ -89,11 +90,14 @@ def test_a_hidden_leader_remains_the_leader(
         window.page.wait_for_function("document.visibilityState === 'hidden'", polling=50)
         window.page.evaluate(COUNT_FRAMES)
     front.page.wait_for_timeout(SECONDS_HIDDEN * 1000)  # until the browser slows them down
-    front.add("written while the leader was hidden")
+    titles = [f"item {number}" for number in range(8)]
+    for title in titles:  # An idle cluster would tolerate throttled heartbeats.
+        front.add(title)
+        front.page.wait_for_timeout(2500)  # longer than any election timeout
     for window in (leader, follower):
         assert window.page.evaluate("document.visibilityState") == "hidden"
         frames_drawn = window.page.evaluate("window.frames_drawn")
         assert frames_drawn < 5 * SECONDS_HIDDEN, "it was not throttled"
     assert (front.fact("term"), front.fact("leader")) == (term, name)
     for window in windows:
-        window.expect_titles("written while the leader was hidden")
+        window.expect_titles(*titles)
