@@ -123,6 +123,7 @@ async def test_an_invalid_sdp_is_a_failed_attempt(make_member: MakeMember) -> No
     one.connection(two).close()  # or the receiver would keep its connection
     one.signal(two, Offer("made-1", "v=0"))
     await failure(two, "must describe one data channel")
+    await eventually(lambda: bool(one.lost and two.lost), "both have lost the old connection")
     await connected(one, two)
     await check_messages(one, two)
 
