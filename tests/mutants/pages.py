@@ -304,7 +304,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a window answers reads from its own replica",
-        "test_no_data_is_lost",
+        "test_a_read_fails_unless_a_leader_confirms_it",
         "web/_shell/window_member.py",
         "submit_read = node.submit_read",
         "submit_read = lambda done, **_: done(node.state)",

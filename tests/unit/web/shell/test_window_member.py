@@ -15,7 +15,7 @@ from tests.fakes.localstorage import FakeArea
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Config, Context, Node, command
 from wraft.core._state_machine.timeline import Contents, Timeline
-from wraft.core.errors import CommandFailed, RaftError, Stopped, TooLarge
+from wraft.core.errors import CommandFailed, NoLeader, RaftError, Stopped, TooLarge
 from wraft.core.events import Event, RoleChanged
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -229,6 +229,13 @@ async def test_callbacks_get_results_and_errors_that_are_not_reported(
     assert (total, read) == (3, 3)
     assert isinstance(error, CommandFailed)
     assert failures == []
+
+
+async def test_a_read_fails_unless_a_leader_confirms_it(html: FakePage) -> None:
+    answers: asyncio.Queue[object] = asyncio.Queue()
+    async with make_node(bootstrap=False) as node:
+        make_member(html, node).submit_read(answers.put_nowait, timeout=0.01)
+        assert isinstance(await answers.get(), NoLeader)
 
 
 async def test_events_arrive_until_the_subscription_ends(html: FakePage) -> None:
