@@ -107,7 +107,7 @@ nightly: python npm browser relays hosts servers ## run all remaining tests and 
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
 	$(SUBMAKE) sim-product SEED=$(RUN_SEED) || failed=1; \
-	for profile in keepers stranded-keepers keeper-changes context; do \
+	for profile in keepers stranded-keepers keeper-changes context edits; do \
 	    $(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \
 	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \

@@ -12,7 +12,7 @@ from wraft.testing._simulation.profiles import COMPARE_INTERVAL
     "name",
     [
         pytest.param(name, marks=() if name == "updates" else pytest.mark.nightly)
-        for name in sorted(PROFILES.keys() - {"corruption"})
+        for name in sorted(PROFILES.keys() - {"corruption", "edits"})
     ],
 )
 def test_no_other_fault_causes_an_alarm(name: str) -> None:
@@ -28,4 +28,17 @@ def test_corrupt_states_are_found_and_repaired() -> None:
     counts = total_counts(range(60), PROFILES["corruption"])
     require(counts, ["nobody was right", "replay differed", "crash", "snapshots installed"])
     assert counts["repaired"] > 60
+    assert not counts["stuck"]
+
+
+def test_an_edited_program_destroys_nothing_that_a_majority_recorded() -> None:
+    counts = total_counts(range(25), PROFILES["edits"])
+    require(counts, ["edit", "edit reverted", "replay differed"])
+
+
+@pytest.mark.nightly
+def test_reverting_an_edit_restores_the_data_in_many_histories() -> None:
+    counts = total_counts(range(400), PROFILES["edits"])
+    require(counts, ["repaired", "replay accepted", "crash", "snapshots installed"])
+    assert counts["edit"] > 300
     assert not counts["stuck"]

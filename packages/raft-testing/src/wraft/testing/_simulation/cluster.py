@@ -43,6 +43,7 @@ from wraft.testing._simulation.ledgers import (
     PROGRAMS,
     Append,
     ContextLedger,
+    OriginalLedger,
     StainedLedger,
     TimedLedger,
     TimerInvariant,
@@ -98,7 +99,8 @@ class SimulatedCluster:
         self._durable: dict[NodeId, Durable] = {}
         self._timers: dict[NodeId, MemberTimer] = {}
         self.invariants = Invariants(self._running, self._durable)
-        self.invariants.state_machine_safety.compares_snapshots = not profile.corrupt_every
+        may_differ = profile.corrupt_every or profile.edit_every
+        self.invariants.state_machine_safety.compares_snapshots = not may_differ
         self.intact_quorum = IntactQuorum(self.members, self.retired, self.keepers)
         self.clone_detection = CloneDetection(self.members, self.record)
         self.timer_invariant = TimerInvariant()
@@ -218,6 +220,8 @@ class SimulatedCluster:
             member.program = TimedLedger
         elif profile.corrupt_every:
             member.program = StainedLedger
+        elif profile.edit_every:
+            member.program = OriginalLedger
         elif profile.state_context:
             member.program = ContextLedger
         if self._few_sessions:

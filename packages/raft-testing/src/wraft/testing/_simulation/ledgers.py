@@ -45,6 +45,23 @@ class StainedLedger(Ledger):
         return super().apply(command, context)
 
 
+class OriginalLedger(Ledger):
+    """A ledger that also stores a value for each command: its name."""
+
+    sign: ClassVar[int] = 1
+    values: list[int] = []
+
+    def apply(self, command: Append, context: Context) -> int:
+        self.values.append(self.sign * command.name)
+        return super().apply(command, context)
+
+
+class EditedLedger(OriginalLedger):
+    """The same program after a careless edit, which also changes the effect of old commands."""
+
+    sign: ClassVar[int] = -1
+
+
 def duration_of(name: int) -> float:
     """Return the duration of this command's timer in seconds, or 0 if it has none."""
     return 0.0 if name % 3 else 0.2 + name % 5 * 0.3

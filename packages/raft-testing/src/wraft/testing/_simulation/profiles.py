@@ -121,8 +121,11 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A member restarts with a newer program, or by mistake with an older one."""
 
     corrupt_every: float = 0.0
-    """A member's state is corrupted. Use it with a ``Config.compare_interval``. If this is 0, no
-    member may ever be reported as corrupt."""
+    """A member's state is corrupted. Use it with a ``Config.compare_interval``. If this and
+    ``edit_every`` are 0, no member may ever be reported as corrupt."""
+    edit_every: float = 0.0
+    """The members restart with an edited program that applies old commands differently, or with
+    the original one again. Use it with a ``Config.compare_interval``."""
 
     # Clocks and timers
     state_timers: bool = False
@@ -715,8 +718,25 @@ _CORRUPTION: Final = Profile(
 )
 """This also runs only by name."""
 
+_EDITS: Final = replace(
+    _CORRUPTION,
+    name="edits",
+    established=1.0,
+    kept=0.0,
+    corrupt_every=0.0,
+    edit_every=1.5,
+    down_time=0.6,
+    transfer_every=0.0,
+    change_members_every=0.0,
+    snapshot_every=2.0,
+    write_every=0.25,
+    read_every=2.0,
+    config=replace(_CORRUPTION.config, target_size=5),
+)
+"""Three to five processes have a careless author. This also runs only by name."""
+
 PROFILES: Final[dict[str, Profile]] = {
-    profile.name: profile for profile in (*_PROFILES, *_BY_NAME, _CORRUPTION)
+    profile.name: profile for profile in (*_PROFILES, *_BY_NAME, _CORRUPTION, _EDITS)
 }
 """All predefined profiles by name."""
 

@@ -12,6 +12,7 @@ from wraft.testing._simulation.actors.clients import QueueWriters, Readers, Writ
 from wraft.testing._simulation.actors.data_loss import (
     Clones,
     Corruptions,
+    Edits,
     LostMajorities,
     LostStorages,
 )
@@ -27,6 +28,9 @@ _MAX_STEPS = 5000
 
 _MAX_SECONDS = 60.0
 """The same limit in virtual seconds."""
+
+_DOUBT_TIMEOUT = 6.0
+"""Seconds that an operator waits for a repair: longer than the backoff between comparisons."""
 
 
 class ClusterStuck(Exception):
@@ -56,6 +60,7 @@ class SimulatedWorld:
         self.partitions = Partitions(cluster)
         self.clones = Clones(cluster)
         self.corruptions = Corruptions(cluster)
+        self.edits = Edits(cluster)
         self.updates = Updates(cluster)
         self.keepers = Keepers(cluster, self.partitions, self.writers)
 
@@ -78,6 +83,7 @@ class SimulatedWorld:
             self.updates,
             self.keepers,
             self.corruptions,
+            self.edits,
         ):
             actor.start()
         while self.cluster.steps < steps:
@@ -107,6 +113,8 @@ class SimulatedWorld:
         self.keepers.heal()
         self.writers.stop()
         self.readers.stop()
+        if cluster.profile.edit_every:
+            self.edits.revert()
         self._start_all()
 
     def _start_all(self) -> None:
@@ -140,7 +148,7 @@ class SimulatedWorld:
             cluster.crash(other)
         cluster.start(name)
         cluster.record("one member alone", name)
-        self.corruptions.accept_replay()
+        self._resolve_doubts()
         self.writers.call(name)
         self._run_until(lambda: not self.writers.open, f"a write at {name} alone is acknowledged")
         self._start_all()
@@ -149,10 +157,10 @@ class SimulatedWorld:
         """Require the members to converge and serve their clients, now that faults have ended."""
         self._run_until(self._has_converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
-        self.corruptions.accept_replay()
+        self._resolve_doubts()
         self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
-        if self.cluster.profile.corrupt_every:
+        if self.cluster.profile.corrupt_every or self.cluster.profile.edit_every:
             self._require_repairs()
         self.readers.call_everywhere()
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
@@ -161,6 +169,16 @@ class SimulatedWorld:
         self._run_until(self._has_converged, "all members have applied the last writes")
         check_states(self.cluster)
         self.queue_writers.check()
+        self.edits.check()
+
+    def _resolve_doubts(self) -> None:
+        """Wait for repairs, and accept one member's replay each time that doubts persist."""
+        cluster, in_doubt = self.cluster, self.corruptions.in_doubt
+        for _ in list(cluster.members):
+            end = cluster.now + _DOUBT_TIMEOUT
+            while in_doubt() and cluster.schedule.next_time < end:
+                cluster.run_next()
+            self.corruptions.accept_replay()
 
     def _require_repairs(self) -> None:
         """Wait for the comparison that the last writes triggered, allowing for repair backoff."""
