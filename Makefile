@@ -78,7 +78,7 @@ links: python ## check the documentation's external links
 	@$(BIN)/python -m tools.documentation.links
 
 .PHONY: test
-test: python npm browser relays ## run verify and the fast tests, including those in real browsers
+test: python npm chromium ## run verify and the fast tests, including those in real browsers
 	@$(REPORT_TIME); \
 	$(SUBMAKE) --jobs 2 verify test-preparation; \
 	echo "== Running the tests that need no browser"; \
@@ -291,9 +291,11 @@ clean: ## remove build, node_modules and .venv
 # ----------------------------------------------------------------------------------------- installation
 # Each step leaves a stamp file, and runs again only when its prerequisites change.
 
-.PHONY: python npm browser relays hosts servers
+.PHONY: python npm chromium browser relays hosts servers
 python: .venv/packages-installed ## install all packages and the development dependencies into .venv
 npm: node_modules/.package-lock.json
+chromium: python
+	@tools/prepare.sh chromium
 browser: python
 	@tools/prepare.sh browser
 relays:

@@ -3,6 +3,7 @@
 #
 #   tools/prepare.sh venv       creates .venv, an empty virtual environment
 #   tools/prepare.sh npm        npm
+#   tools/prepare.sh chromium   Chromium, for `make test`
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
@@ -10,6 +11,7 @@
 #   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; nginx, Caddy, HAProxy and PostgreSQL for tests
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
+# Their services are neither started nor left enabled, because tests and benchmarks start their own servers.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -24,31 +26,22 @@ give_up() {
 have() { type -P "$1" >/dev/null; }
 
 as_root() {
-    if [ "$(id -u)" -eq 0 ]; then
-        env DEBIAN_FRONTEND=noninteractive "$@"
-    else
-        sudo -n env DEBIAN_FRONTEND=noninteractive "$@"
-    fi
+    if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n "$@"; fi
 }
 
 may_install() {
     have apt-get && { [ "$(id -u)" -eq 0 ] || { have sudo && sudo -n true 2>/dev/null; }; }
 }
 
-# install_debian PACKAGE...: fails if that is not allowed, or if apt fails
+# install_debian PACKAGE...: fails if that is not allowed, or if apt fails. It ends the script after
+# Ctrl-C, or if the user has to clean up.
 install_debian() {
     may_install || return 1
     say "Installing Debian packages: $*"
-    local log
-    log=$(mktemp)
-    if as_root apt-get update -qq >"$log" 2>&1 </dev/null &&
-        as_root apt-get install -y -qq --no-install-recommends "$@" >>"$log" 2>&1 </dev/null; then
-        rm -f "$log"
-    else
-        tail -n 5 "$log" >&2
-        rm -f "$log"
-        return 1
-    fi
+    local status=0
+    as_root "$BASH" tools/install_packages.sh "$@" || status=$?
+    [ "$status" -le 1 ] || exit "$status"
+    return "$status"
 }
 
 new_enough() {
@@ -108,19 +101,10 @@ webkit() {
         say "Tests in WebKit are skipped: webkit2gtk-driver is missing"
 }
 
-browser() {
-    chromium_and_xvfb
-    firefox
-    webkit
-}
-
-chromium_and_xvfb() {
-    local missing=()
-    have chromium || have chromium-browser || have google-chrome || missing+=(chromium)
-    if [ "$(uname -s)" = Linux ]; then
-        have Xvfb || missing+=(xvfb)
-        have xauth || missing+=(xauth)
-    fi
+# chromium_with [PACKAGE...]: installs Chromium if it is missing, and these packages
+chromium_with() {
+    local missing=("$@")
+    have chromium || have chromium-browser || have google-chrome || missing=(chromium "$@")
     [ ${#missing[@]} -gt 0 ] || return 0
     install_debian "${missing[@]}" && return 0
     case " ${missing[*]} " in *" xvfb "* | *" xauth "*)
@@ -139,29 +123,21 @@ chromium_and_xvfb() {
     fi
 }
 
-# without_service NAME COMMAND...: runs a command that installs a program, without starting its service
-# now or when the machine starts. Tests and benchmarks start their own servers.
-without_service() {
-    local service=$1.service systemd="" status=0
-    shift
-    have systemctl && systemd=$(systemctl is-system-running 2>/dev/null) || true
-    case "$systemd" in
-    running | degraded | starting | initializing) ;;
-    *) systemd="" ;;
-    esac
-    [ -z "$systemd" ] || systemctl --quiet mask --runtime "$service"
-    "$@" || status=1
-    if [ -n "$systemd" ]; then
-        [ "$status" -ne 0 ] || systemctl --quiet disable "$service"
-        systemctl --quiet unmask --runtime "$service"
+browser() {
+    local missing=""
+    if [ "$(uname -s)" = Linux ]; then
+        have Xvfb || missing+=" xvfb"
+        have xauth || missing+=" xauth"
     fi
-    return "$status"
+    chromium_with $missing
+    firefox
+    webkit
 }
 
 relays() {
-    have mosquitto || [ -x /usr/sbin/mosquitto ] || without_service mosquitto install_debian mosquitto ||
+    have mosquitto || [ -x /usr/sbin/mosquitto ] || install_debian mosquitto ||
         say "Tests with an MQTT broker are skipped, because mosquitto is missing"
-    have turnserver || without_service coturn install_debian coturn ||
+    have turnserver || install_debian coturn ||
         say "Tests with a TURN server are skipped, because coturn is missing"
 }
 
@@ -174,7 +150,7 @@ hosts() {
 }
 
 caddy_program() {
-    have caddy || without_service caddy install_debian caddy ||
+    have caddy || install_debian caddy ||
         give_up "Caddy is needed and was not found." "Install it (Debian: sudo apt-get install caddy; macOS: brew install caddy)."
 }
 
@@ -182,28 +158,27 @@ servers() {
     local missing=()
     have etcd || missing+=(etcd-server)
     have h2load || missing+=(nghttp2-client)
-    [ ${#missing[@]} -eq 0 ] || without_service etcd install_debian "${missing[@]}" ||
+    [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
         say "The benchmark leaves out etcd, because these are missing: ${missing[*]}"
     missing=()
     have nginx || [ -x /usr/sbin/nginx ] || missing+=(nginx)
     have caddy || missing+=(caddy)
     have haproxy || [ -x /usr/sbin/haproxy ] || missing+=(haproxy)
-    [ ${#missing[@]} -eq 0 ] ||
-        without_service nginx without_service caddy without_service haproxy \
-            install_debian "${missing[@]}" ||
+    [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
         say "Tests of the files in deploy/ are skipped, because these are missing: ${missing[*]}"
     have initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ||
-        without_service postgresql install_debian postgresql ||
+        install_debian postgresql ||
         say "Tests of the keeper with PostgreSQL are skipped, because postgresql is missing"
 }
 
 case "${1:-}" in
 venv) venv ;;
 npm) npm_program ;;
+chromium) chromium_with ;;
 browser) browser ;;
 relays) relays ;;
 hosts) hosts ;;
 caddy) caddy_program ;;
 servers) servers ;;
-*) give_up "Usage: tools/prepare.sh venv|npm|browser|relays|hosts|caddy|servers" ;;
+*) give_up "Usage: tools/prepare.sh venv|npm|chromium|browser|relays|hosts|caddy|servers" ;;
 esac

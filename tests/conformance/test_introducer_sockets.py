@@ -37,6 +37,7 @@ class TestIntroducer(InProcess):
         return NativeSocket(self.server.url, owner, on_closing=self.closing.append)
 
 
+@pytest.mark.slow
 @pytest.mark.real_clock
 class TestMqttBroker(InProcess):
     @pytest.fixture(autouse=True)

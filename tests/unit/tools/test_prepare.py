@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import signal
 import subprocess
 from pathlib import Path
 
@@ -9,6 +10,8 @@ import pytest
 
 PREPARE = Path(__file__).resolve().parents[3] / "tools/prepare.sh"
 BASH = shutil.which("bash") or "/bin/bash"
+UTILITIES = "cat dirname echo env grep ln mktemp mv rm sed tail true xargs"
+WANTS = "etc/systemd/system/multi-user.target.wants"
 
 
 @pytest.fixture
@@ -16,8 +19,10 @@ def programs(tmp_path: Path) -> Path:
     """The only folder in PATH. It has no apt-get, sudo, browser or Python."""
     folder = tmp_path / "bin"
     folder.mkdir()
-    for name in ("cat", "dirname", "env", "id", "mktemp", "rm", "tail"):
-        add_program(folder, name, f'exec {shutil.which(name)} "$@"')
+    for name in UTILITIES.split():
+        (folder / name).symlink_to(shutil.which(name) or name)
+    add_program(folder, "id", "echo 1000")
+    add_program(folder, "dpkg-query")
     add_program(folder, "uname", "echo Linux")
     return folder
 
@@ -33,12 +38,15 @@ def prepare(programs: Path, *arguments: str) -> subprocess.CompletedProcess[str]
     script = programs.parent / "repository/tools/prepare.sh"
     script.parent.mkdir(parents=True, exist_ok=True)
     shutil.copy(PREPARE, script)
+    shutil.copy(PREPARE.with_name("install_packages.sh"), script.parent)
+    root = os.fspath(programs.parent)
     return subprocess.run(
         [BASH, str(script), *arguments],
         check=False,
         capture_output=True,
         text=True,
-        env={"PATH": str(programs), "HOME": os.fspath(programs.parent)},
+        env={"PATH": str(programs), "HOME": root, "DPKG_ROOT": root},
+        start_new_session=True,
         stdin=subprocess.DEVNULL,
     )
 
@@ -67,6 +75,14 @@ def test_it_installs_every_missing_browser(programs: Path) -> None:
     assert {"chromium", "firefox-esr", "webkit2gtk-driver"} <= set(installed)
 
 
+def test_make_test_installs_only_chromium(programs: Path) -> None:
+    makefile = (PREPARE.parents[1] / "Makefile").read_text()
+    assert "\ntest: python npm chromium #" in makefile
+    add_program(programs, "id", "echo 0")
+    add_program(programs, "apt-get")
+    assert prepare(programs, "chromium").stdout == "== Installing Debian packages: chromium\n"
+
+
 def test_an_old_python_is_not_used(programs: Path) -> None:
     add_program(programs, "python3", "exit 1")
     result = prepare(programs, "venv")
@@ -74,19 +90,110 @@ def test_an_old_python_is_not_used(programs: Path) -> None:
     assert "Python 3.11 or newer is needed" in result.stderr
 
 
-@pytest.mark.parametrize("state, systemd", [("degraded", True), ("offline", False)])
-def test_the_service_of_coturn_is_never_started(programs: Path, state: str, systemd: bool) -> None:
+@pytest.fixture(params=["root-systemd", "sudo-systemd", "root-sysv", "sudo-sysv"])
+def machine(request: pytest.FixtureRequest, programs: Path) -> Path:
+    """The root of a Debian machine on which ssh is enabled and only coturn is missing.
+
+    Installing coturn pulls in a second service, and then runs the program `after-install`.
+    """
+    user, init = request.param.split("-")
+    root = programs.parent
+    for folder in (WANTS, "etc/rc2.d", "etc/init.d"):
+        (root / folder).mkdir(parents=True)
+    enable(root, "ssh")
+    (root / "packages").write_text("installed ssh\n")
+    (root / "running").touch()
     add_program(programs, "mosquitto")
-    add_program(programs, "id", "echo 0")
-    log = programs.parent / "log"
-    add_program(programs, "apt-get", f'echo "$*" >> {log}')
-    asked = f'[ "$1" = is-system-running ] && echo {state} && exit 1'
-    add_program(programs, "systemctl", f'{asked}; echo "$*" >> {log}')
+    add_program(programs, "after-install")
+    add_program(programs, "id", "echo 0" if user == "root" else 'echo "${FAKE_UID:-1000}"')
+    if user == "sudo":
+        add_program(programs, "sudo", 'shift; FAKE_UID=0 exec "$@"')
+    needs_root = 'cd "$DPKG_ROOT"; [ "$(id -u)" = 0 ] || exit 1'
+    add_program(programs, "dpkg-query", 'cat "$DPKG_ROOT/packages"')
+    add_program(programs, "update-rc.d", needs_root, "mv etc/rc2.d/{S,K}01$1")
+    start = "deb-systemd-invoke" if init == "systemd" else "invoke-rc.d"
+    add_program(programs, start, '[ -e "masked-$name.service" ] || echo $name >>running')
+    if init == "systemd":
+        (root / "run/systemd/system").mkdir(parents=True)
+        add_program(
+            programs,
+            "systemctl",
+            '[ "$1" != is-system-running ] || { echo running; exit; }',
+            needs_root,
+            'case "$*" in *" mask "*) : >"masked-${!#}" ;;',
+            f'*disable*) rm {WANTS}/"${{!#}}" ;; esac',
+        )
+    add_program(
+        programs,
+        "apt-get",
+        needs_root,
+        '[ "$1" = install ] || exit 0',
+        "for option; do [[ $option != DPkg::Path=* ]] || PATH=${option#*=}; done",
+        f"PATH=${{PATH%%:*}}:{programs}",  # The programs of the real machine must not run.
+        "for name in dependency coturn; do",
+        '  echo "installed $name" >>packages',
+        f"  ln -sf {BASH} etc/init.d/$name",
+        f'  ln -sf "$PWD/etc/init.d/$name" {WANTS}/$name.service',
+        "  ln -sf ../init.d/$name etc/rc2.d/S01$name",
+        f"  name=$name {start}",
+        "done",
+        "after-install",
+    )
+    return root
+
+
+def enable(machine: Path, name: str) -> None:
+    add_program(machine / "etc/init.d", name)
+    for link in (f"{WANTS}/{name}.service", f"etc/rc2.d/S01{name}"):
+        (machine / link).symlink_to(machine / "etc/init.d" / name)
+
+
+def enabled(machine: Path) -> set[str]:
+    links = [*(machine / WANTS).iterdir(), *machine.glob("etc/rc2.d/S*")]
+    return {link.name for link in links}
+
+
+@pytest.mark.parametrize(
+    "ending, status",
+    [("exit 0", 0), ("exit 100", 0), ("kill -INT 0", 130), ("kill -HUP 0", -signal.SIGHUP)],
+)
+def test_no_new_service_is_started_or_left_enabled(
+    programs: Path, machine: Path, ending: str, status: int
+) -> None:
+    add_program(programs, "after-install", ending)
     result = prepare(programs, "relays")
-    assert result.returncode == 0, result.stderr
-    assert result.stdout == "== Installing Debian packages: coturn\n"
-    quiet = ["--quiet mask --runtime", "--quiet disable", "--quiet unmask --runtime"]
-    mask, disable, unmask = (f"{order} coturn.service" for order in quiet)
-    installed = ["update -qq", "install -y -qq --no-install-recommends coturn"]
-    expected = [mask, *installed, disable, unmask] if systemd else installed
-    assert log.read_text().splitlines() == expected
+    assert "installed coturn" in (machine / "packages").read_text()
+    assert (machine / "running").read_text() == ""
+    assert enabled(machine) == {"ssh.service", "S01ssh"}
+    assert result.returncode == status, result.stderr
+
+
+def test_links_of_a_removed_package_do_not_enable_it_again(programs: Path, machine: Path) -> None:
+    enable(machine, "coturn")
+    (machine / "etc/init.d/coturn").unlink()
+    assert prepare(programs, "relays").returncode == 0
+    assert enabled(machine) == {"ssh.service", "S01ssh"}
+
+
+def test_a_package_is_not_installed_if_the_user_has_enabled_its_service(
+    programs: Path, machine: Path
+) -> None:
+    enable(machine, "coturn")
+    assert "coturn is already enabled" in prepare(programs, "relays").stderr
+    assert "coturn" not in (machine / "packages").read_text()
+    assert enabled(machine) == {"ssh.service", "S01ssh", "coturn.service", "S01coturn"}
+
+
+def test_a_service_that_cannot_be_disabled_is_an_error(programs: Path, machine: Path) -> None:
+    add_program(programs, "update-rc.d", "exit 1")
+    result = prepare(programs, "relays")
+    assert result.returncode == 2
+    assert f"sudo rm {machine}/etc/rc2.d/S01coturn" in result.stderr
+
+
+def test_an_incomplete_installation_is_an_error(programs: Path, machine: Path) -> None:
+    add_program(programs, "after-install", "echo unpacked other >>packages", "exit 100")
+    result = prepare(programs, "relays")
+    assert result.returncode == 2
+    assert "dpkg --remove --force-remove-reinstreq dependency coturn other\n" in result.stderr
+    assert "An earlier installation is incomplete" in prepare(programs, "relays").stderr
