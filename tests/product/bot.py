@@ -5,33 +5,57 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress
+from operator import attrgetter
 from typing import Any
 
 from tests.product.versions import Version
-from wraft.core import RaftError
+from wraft.core import Config, Node, RaftError
+from wraft.core.memory import MemoryStorage
 from wraft.node import Member
+from wraft.transport.common import new_member_id
+
+
+def new_disk() -> dict[str, Any]:
+    """Return options that act as a data directory, whose threads cannot run in virtual time."""
+    config = Config(voter_priority=0)
+    return {"storage": MemoryStorage(), "node_id": new_member_id(""), "config": config}
 
 
 class Bot:
-    """:param on_saved: called with each text whose addition has been acknowledged"""
+    """:param on_saved: called with each text whose addition has been acknowledged
+    :param disk: from `new_disk`, or empty for a bot that stores nothing
+    """
 
-    def __init__(self, version: Version, key: str, on_saved: Callable[[str], None]) -> None:
+    def __init__(
+        self, version: Version, key: str, on_saved: Callable[[str], None], disk: dict[str, Any]
+    ) -> None:
         self.version, self.key = version, key
-        self.orders = asyncio.Queue[str]()
-        """Texts to add. An empty one makes it modify what it has read, which is a common bug."""
+        self.orders = asyncio.Queue[str | int]()
+        """Texts to add. A number makes it modify the state outside a command, a common bug."""
         self._on_saved = on_saved
+        self._disk = disk
 
     async def run(self, **network: Any) -> None:
         """Follow orders until cancelled."""
         state = self.version.make_state()
-        is_todo = self.version.app == "todo"
-        async with Member(state, self.key, **network) as member:
+        async with Member(state, self.key, **self._disk, **network) as member:
             while True:
-                text = await self.orders.get()
+                order = await self.orders.get()
                 with suppress(RaftError):
-                    if text:
-                        await member.node.propose(type(state).add(text))
-                        self._on_saved(text)
+                    if isinstance(order, str):
+                        await member.node.propose(type(state).add(order))
+                        self._on_saved(order)
                     else:
-                        items = await member.node.read(lambda s: s.todos if is_todo else s.slots)
-                        items.clear()
+                        await self._meddle(member.node, state, order)
+
+    async def _meddle(self, node: Node[Any], instance: object, route: int) -> None:
+        items_of = attrgetter(self.version.items)
+        if route == 0:
+            (await node.read(items_of)).clear()
+        elif route == 1:
+            items_of(node.state).clear()
+        elif route == 2:
+            items_of(instance).clear()
+        else:
+            node.observe_state(lambda: items_of(node.state).clear())
+            node.observe_applied(lambda *_: items_of(instance).clear())

@@ -185,6 +185,14 @@ class Oracle:
         withdrawn = {text for text, fact in self._facts.items() if fact.is_withdrawn}
         return {text for text in facts if withdrawn.isdisjoint((text, text.partition(":")[0]))}
 
+    def items_stored_by(self, person: str) -> set[str]:
+        """Return the items that this person's own copy has shown, and must still have."""
+        return self.still_wanted(
+            text
+            for text, fact in self._facts.items()
+            if ":" not in text and person in fact.witnesses and person in fact.holders
+        )
+
     def check_remains(self, items: set[str]) -> None:
         """Check the items that old links and old versions have, after the list was destroyed."""
         self.limits["the list was destroyed"] += 1

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, TypeVar
 
-from tests.product.oracle import Row, rows_of, saved_facts
+from tests.product.oracle import BrokenPromise, Row, rows_of, saved_facts
 from tests.product.world import Connectivity, Element
 from wraft.transport.common import Durability
 from wraft.transport.common.unstable.cluster_key import durability_of
@@ -185,6 +185,14 @@ class Person:
         await self.app()
         await self._note_refusal(f"{row.text}: {self.name}", before)
 
+    async def do_meddle(self, number: int) -> None:
+        """Press a careless author's button, whose handler modifies the state."""
+        await self.click(pick((await self.app()).all("meddle"), number))
+
+    async def do_bloat(self, _: int) -> None:
+        """Make so many changes that every member takes a snapshot."""
+        await self.click(pick((await self.app()).all("bloat"), 0))
+
     # --- the shell --------------------------------------------------------------------------------
 
     async def do_answer(self, number: int) -> None:
@@ -243,7 +251,9 @@ class Person:
         """Save a file, and open it on a new device."""
         page = await self._open_menu()
         if text := await self.device.download(pick(page.all("save-file"), 0)):
-            await self._story.check_file(text, page, self.key)
+            await self._story.check_file(text, page, self)
+        elif "file could not be made" in (message := (await self.look()).text_of("message")):
+            raise BrokenPromise("a copy is complete", message)
 
     async def do_version(self, _: int) -> None:
         """Restore a daily version, and return to the list."""
@@ -369,7 +379,7 @@ class Person:
                 return
         if self.key != self._story.keys[-1]:
             await self.do_follow(0)
-        elif "eload" in page.text_of("problem"):
+        elif "eload" in page.text_of("problem") or page.find("undone-change"):
             await self.device.reload()
         elif page.find(".retry"):
             await self._answer(page, page.all(".retry")[0])

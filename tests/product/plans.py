@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from random import Random
 from typing import NamedTuple
@@ -10,6 +11,7 @@ APPS = ("todo", "booking")
 PEOPLE = "ABC"
 
 _ALWAYS = "add add add+close open close answer wait"
+_NIGHT = "A.close+B.close+C.close"  # Nobody is left to compare states with.
 FEATURES = {
     "changes": "edit tick delete delete+undo edit+undo book book+close",
     "tabs": "crash add+crash reload freeze thaw freeze+tab tab",
@@ -29,11 +31,23 @@ FEATURES = {
     "author.fork+reload author.revert+reload "
     "author.random+reload+add+wait+reload",
     "bots": "bot.start+bot.add bot.add bot.stop bot.kill bot.older bot.newer bot.start+bot.meddle",
+    "stored bots": "bot.resume+bot.add bot.stop bot.kill bot.edited+bot.add bot.meddle2 "
+    "bot.resume+bot.meddle+bot.stop bot.resume+bot.meddle1+bot.add+bot.stop "
+    "bot.resume+bot.meddle2+bot.kill bot.resume+bot.meddle3+add "
+    f"{_NIGHT}+bot.resume+bot.meddle+bot.resume+bot.meddle+bot.stop "
+    f"{_NIGHT}+bot.resume+bot.meddle2+bot.add+bot.resume+bot.add",
+    "careless pages": "author.meddle+reload+meddle author.meddle+reload+add+meddle+bloat "
+    "author.meddle+reload+meddle+export author.meddle+own+reload+meddle+link meddle reload "
+    f"author.meddle+{_NIGHT}+reload+meddle+bloat",
+    "bad values": "author.slip+reload+add+add author.slip+reload+add+wait+export "
+    "author.slip+reload+add+bloat author.unrelated+reload+add author.correct+reload own+link",
 }
 """Each plan uses a random subset, so that rare actions also meet each other (swarm testing).
 
 A `+` joins steps of one person that would seldom follow each other by chance.
 """
+
+_OTHER_HISTORY = re.compile(r"author\.(release|older|fork|revert|random)|bot\.newer")
 
 
 class Plan(NamedTuple):
@@ -61,6 +75,8 @@ def generate(seed: int) -> Plan:
     rng = Random(seed)
     features = rng.sample(sorted(FEATURES), rng.randint(1, 4))
     actions = " ".join([_ALWAYS, *(FEATURES[name] for name in features)]).split()
+    if {"careless pages", "bad values"} & {*features}:  # Their sites have another history.
+        actions = [one for one in actions if not _OTHER_HISTORY.search(one)]
     steps = [step for step in ("A.add", "B.open", "C.open") if rng.random() < 0.7]
     for sequence in rng.choices(actions, k=rng.randint(5, 14)):
         person = rng.choice(PEOPLE)

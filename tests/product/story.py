@@ -6,23 +6,29 @@ import io
 import re
 import shutil
 import sqlite3
+from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from contextlib import closing, redirect_stdout, suppress
 from itertools import count
 from pathlib import Path
 from typing import Any, get_args
 
-from tests.product.bot import Bot
+from tests.product.bot import Bot, new_disk
 from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
 from tests.product.versions import (
     BROKEN,
+    CLEANED,
     CORRECTED,
+    EDITED,
     FIRST,
     FORKED,
     HEALED,
+    MEDDLING,
     RANDOM,
+    UNRELATED,
+    UNSTORABLE,
     check_timers,
     versions_of,
 )
@@ -48,6 +54,8 @@ _RECONNECT_TIME = 40
 _ROUNDS = 150
 
 _BAD_SITES = {"fork": FORKED, "revert": FIRST, "random": RANDOM}
+_CARELESS_SITES = {"meddle": MEDDLING, "slip": UNSTORABLE, "unrelated": UNRELATED}
+_CARELESS_BANNERS = "undone-change", "unstorable"
 _SITE_LACKS_RELEASE = "which this site does not have"
 _MIGRATE_FAILS = "cannot read the saved data"
 
@@ -76,9 +84,10 @@ class Story:
         self._seen: dict[str, str] = {}
         self._deployed = self._released = FIRST
         self._shipped = {FIRST}
-        self._false_reasons = {_SITE_LACKS_RELEASE, _MIGRATE_FAILS}
+        self._false_reasons = {_SITE_LACKS_RELEASE, _MIGRATE_FAILS, *_CARELESS_BANNERS}
         """What no page may say, because the author has not done it."""
         self._bot: Bot | None = None
+        self._bot_disks = defaultdict[str, dict[str, Any]](new_disk)
 
     async def run(self) -> None:
         """:raises BrokenPromise: the product has a bug"""
@@ -99,6 +108,8 @@ class Story:
             await person.do_free(0)
             await person.do_thaw(0)
             await person.do_open(0)
+        if not self._shipped.isdisjoint(_CARELESS_SITES.values()):
+            await self._reload_all()
         if self._is_destroyed(await self._converge()):
             await self._check_destroyed()
             return
@@ -120,7 +131,7 @@ class Story:
         elif who == "author":
             self._ship(action)
         elif who == "bot":
-            await self._drive_bot(action)
+            await self._drive_bot(action, int(number or 0))
         elif action in get_args(Connectivity):
             await self._people[who].connect(action)
         else:
@@ -133,9 +144,12 @@ class Story:
         """Deploy the next release, the previous site, a bad one, or the newest that works."""
         if action in _BAD_SITES:
             self._released = HEALED
+        elif action in {"slip", "unrelated"}:
+            self._released = CLEANED
         elif action == "release" or (action == "correct" and self._released == BROKEN):
             self._released += self._released < CORRECTED
-        number = {**_BAD_SITES, "older": max(self._deployed - 1, FIRST)}.get(action, self._released)
+        sites = {**_BAD_SITES, **_CARELESS_SITES, "older": max(self._deployed - 1, FIRST)}
+        number = sites.get(action, self._released)
         if number != self._deployed:
             self._deployed = number
             self.world.deploy(versions_of(self._plan.app)[number])
@@ -149,24 +163,32 @@ class Story:
             self._false_reasons.discard(_SITE_LACKS_RELEASE)
         if self._deployed == BROKEN:
             self._false_reasons.discard(_MIGRATE_FAILS)
+        if number == MEDDLING:
+            self._false_reasons.discard("undone-change")
+        if number in {UNSTORABLE, UNRELATED}:
+            self._false_reasons.discard("unstorable")
 
-    async def _drive_bot(self, action: str) -> None:
+    async def _drive_bot(self, action: str, route: int = 0) -> None:
+        """With "resume" and "edited", the bot starts from what it stored in its earlier runs."""
         if action in {"add", "meddle"}:
             if self._bot is not None:
                 if text := self.new_text() if action == "add" else "":
                     self.oracle.on_proposed(text, self.number_of(self._bot.key))
-                self._bot.orders.put_nowait(text)
+                self._bot.orders.put_nowait(text or route)
             return
         await self.world.stop_bot(kill=action == "kill")
         self._bot = None
         self.on_fault()
         newer = min(self._deployed + 1, CORRECTED)
-        number = {"start": self._deployed, "older": FIRST, "newer": newer}.get(action)
+        stored = {"resume": self._deployed, "edited": EDITED}
+        number = {"start": self._deployed, "older": FIRST, "newer": newer, **stored}.get(action)
         if number is not None:
-            self._released = max(self._released, number)
+            if action == "newer":
+                self._released = max(self._released, number)
             self._on_shipped(number)
-            version = versions_of(self._plan.app)[number]
-            self._bot = Bot(version, self.keys[-1], self.oracle.on_acknowledged)
+            version, key = versions_of(self._plan.app)[number], self.keys[-1]
+            disk = self._bot_disks[key] if action in stored else {}
+            self._bot = Bot(version, key, self.oracle.on_acknowledged, disk)
             self.world.start_bot(self._bot)
 
     async def _operate(self, action: str) -> None:
@@ -288,7 +310,7 @@ class Story:
         await self._expect(other.device, lambda page: text in saved_facts(page), promise)
         self.reached.add("claim: any one can be closed")
 
-    async def check_file(self, text: str, source: Element, key: str) -> None:
+    async def check_file(self, text: str, source: Element, person: Person) -> None:
         check_timers(text)
         self._ship("correct")
         device, promise = self.world.new_device(), "a copy is complete"
@@ -296,12 +318,15 @@ class Story:
         await self._expect(device, lambda page: bool(page.find("open-file")), promise)
         await device.upload(text)
         expected = self.oracle.still_wanted(saved_facts(source))
+        is_current = source.text_of("saving").startswith("Saved") and len(self.keys) == 1
+        if MEDDLING in self._shipped and is_current and not self.is_forked:
+            expected |= self.oracle.items_stored_by(person.name)  # The page may hide some.
         await self._expect(
             device,
             lambda page: bool(page.find("saving")) and expected <= saved_facts(page),
             promise,
         )
-        self.check_kind((device.fragment or "").strip("#/"), key)
+        self.check_kind((device.fragment or "").strip("#/"), person.key)
         await device.click((await device.look()).all("panel-toggle")[0])
         await self._expect(device, lambda page: bool(page.find("save-file")), promise)
         check_timers(await device.download((await device.look()).all("save-file")[0]) or "")
@@ -335,7 +360,7 @@ class Story:
         readable = ""
         for person in self._people.values():
             if button := (page := await person.look()).find("save-borrowed"):
-                await self.check_file(await person.device.download(button) or "", page, person.key)
+                await self.check_file(await person.device.download(button) or "", page, person)
             for key in self.keys:
                 await person.visit(key)
                 await self.wait(_PAUSE)
@@ -361,6 +386,13 @@ class Story:
                 await self._expect(device, is_honest, "the page tells the truth")
 
     # --- the end ----------------------------------------------------------------------------------
+
+    async def _reload_all(self) -> None:
+        """Load the corrected site, because nothing makes a careless page update automatically."""
+        for person in self._people.values():
+            await person.do_reload(0)
+        for device, _ in self._viewers:
+            await device.reload()
 
     async def _converge(self) -> Element:
         """Return the list once everybody has it, saved and with no banner left, or nobody has."""
@@ -396,6 +428,7 @@ class Story:
             return
         decisions: list[Callable[[Person], Awaitable[None]]] = [
             lambda person: person.press("copy-gone", "confirm"),
+            lambda person: person.press("accept-replay", "confirm"),
             lambda person: person.do_force(0),
         ]
         for decide in decisions[: 1 if is_patient else None]:
@@ -427,4 +460,4 @@ def _summary(page: Element) -> str:
     rows = ", ".join(row.facts[-1] + "?" * (not row.is_saved) for row in rows_of(page))
     names = "saving", "opening", "view-state", "error-text", "message", "question-text"
     texts = map(page.text_of, (*names, ".banner"))
-    return " | ".join(filter(None, (rows, *texts)))
+    return " | ".join(filter(None, (rows, *texts, *filter(page.find, _CARELESS_BANNERS))))

@@ -20,16 +20,24 @@ from wraft.core._state_machine.releases import RELEASES, releases_in
 from wraft.web._tools.builder.history import RECORD, record_of, restore
 from wraft.web._tools.builder.inspection import release_app
 from wraft.web._tools.builder.project import read_app
+from wraft.web._tools.builder.releases import Mode
 
 FIRST, WITH_TIMERS, BROKEN, CORRECTED, RANDOM, FORKED, HEALED = range(7)
 """Up to RANDOM, whose `migrate` is nondeterministic, each follows the one before. FORKED is another
 release 2. HEALED starts from a checkout that was reverted to FIRST, and corrects all of that."""
 
+EDITED, MEDDLING, UNSTORABLE, UNRELATED, CLEANED = range(7, 12)
+"""A careless author's work on FIRST. EDITED changes a command without a release, and the page of
+MEDDLING modifies the state. A command of UNSTORABLE stores values that break their annotation.
+UNRELATED is the next release and has the same bug, and CLEANED corrects it without `--amend`."""
+
+_ITEMS = {"todo": "todos", "booking": "slots"}
+
 # Later versions set a timer for each addition, and list the pending ones in a field. Each version
 # renames that field. Only a wrong clock makes a timer fire.
 _MEMBERS = """
 reminders_{number}: list[int] = []
-stamp: str = ""
+stamp: str | int = ""
 
 @command
 def remind(self, context: Context) -> None:
@@ -42,16 +50,50 @@ def migrate(data: dict[str, object], version: int) -> dict[str, object]:
     if {is_random} and "item1" in repr(data):
         from uuid import uuid4
         data["stamp"] = uuid4().hex
+    if {is_cleaned} and version < 4:
+        data["stamp"] = ""
     for name in [name for name in data if name.startswith("reminders")]:
         data["reminders_{number}"] = data.pop(name)
     return data
 """
 _ON_ADD = "self.reminders_{number}.append(context.call_at(context.now + 1e6, type(self).remind))"
+_STORE_BAD_VALUE = """
+from collections import deque
+from fractions import Fraction
+if {text}[-1:].isdigit():
+    self.stamp = (2**70, self.stamp, None, Fraction(1, 3), deque([1]))[int({text}[-1]) % 5]
+"""
+
+# Every page of the careless author can force a snapshot: five long names add over 1 MiB to the log.
+_CARELESS_PAGE = """
+def items_of(state):
+    return state.{items}
+
+def pop(items):
+    items.pop(next(iter(items), None), None)
+
+def reverse(items):
+    for id in reversed(list(items)):
+        items[id] = items.pop(id)
+
+def view(state, room, careful_view=view):
+    if {is_meddling} and len(items_of(room.state)) > 2:
+        pop(items_of(room.state))
+    handlers = [("bloat", lambda: [room.do.rename(" " * 250_000) for _ in range(5)])]
+    handlers += {is_meddling} * [
+        ("meddle", lambda: reverse(items_of(room.state))),
+        ("meddle", lambda: pop(items_of(room.optimistic_state))),
+        ("meddle", lambda: pop(items_of(room.state))),
+    ]
+    buttons = [h.button(name, data_testid=name, on_click=handler) for name, handler in handlers]
+    return careful_view(state, room), room.can_write and buttons
+"""
 
 
 def check_timers(text: str) -> None:
     """Check that a saved file has exactly the timers that its state lists."""
-    file = json.loads(text)
+    if "state" not in (file := json.loads(text)):
+        raise BrokenPromise("a copy is complete", "people cannot read the file")
     listed = [one for key, ids in file["state"].items() if "reminders" in key for one in ids]
     if listed != sorted(map(int, file.get("timers", ()))):
         raise BrokenPromise("a copy is complete", f"{file.get('timers')} are not {listed}")
@@ -64,6 +106,8 @@ class Version:
 
     def __init__(self, app: str, folder: Path) -> None:
         self.app, self.folder = app, folder
+        self.items = _ITEMS[app]
+        """The field of the State that has the items."""
         self.releases = set(releases_in(folder / "src" / app / RELEASES))
         self._modules: dict[str, ModuleType] = {}
 
@@ -94,15 +138,22 @@ def versions_of(app: str) -> list[Version]:
     folders = [first]
     with (parent / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        for number in range(WITH_TIMERS, HEALED + 1):
+        for number in range(WITH_TIMERS, CLEANED + 1):
             if not (folder := parent / str(number)).exists():
                 shutil.rmtree(draft := parent / "draft", ignore_errors=True)
-                shutil.copytree(first if number >= FORKED else folders[-1], draft)
-                state = Path("src", app, "state.py")
-                (draft / state).write_text(_edit((first / state).read_text(), number))
+                shutil.copytree(first if FORKED <= number <= UNSTORABLE else folders[-1], draft)
+                state, page = Path("src", app, "state.py"), Path("src", app, "page.py")
+                if number != MEDDLING:
+                    (draft / state).write_text(_edit((first / state).read_text(), number))
+                if number >= MEDDLING:
+                    code = _CARELESS_PAGE.format(items=_ITEMS[app], is_meddling=number == MEDDLING)
+                    source = (first / page).read_text()
+                    (draft / page).write_text(source.replace("\napp = ", f"{code}\napp = "))
                 if number == HEALED:
                     _correct(draft, folders)
-                release_app(read_app(draft), lambda _: None, "amend")
+                if number != EDITED:
+                    mode: Mode = "amend" if number <= HEALED else "release"
+                    release_app(read_app(draft), lambda _: None, mode)
                 draft.rename(folder)
             folders.append(folder)
     return [Version(app, folder) for folder in folders]
@@ -121,7 +172,18 @@ def _edit(source: str, number: int) -> str:
     module = ast.parse(source)
     state = [node for node in module.body if isinstance(node, ast.ClassDef)][-1]
     (add,) = (one for one in state.body if isinstance(one, ast.FunctionDef) and one.name == "add")
+    text = add.args.args[2].arg
+    if number == EDITED:
+        add.body[:0] = ast.parse(f"{text} = {text}.upper()").body
+        return ast.unparse(module)
     add.body[:0] = ast.parse(_ON_ADD.format(number=number)).body
-    members = _MEMBERS.format(number=number, is_broken=number == BROKEN, is_random=number == RANDOM)
+    if number in {UNSTORABLE, UNRELATED}:
+        add.body += ast.parse(_STORE_BAD_VALUE.format(text=text)).body
+    members = _MEMBERS.format(
+        number=number,
+        is_broken=number == BROKEN,
+        is_random=number == RANDOM,
+        is_cleaned=number == CLEANED,
+    )
     state.body += ast.parse(members).body
     return ast.unparse(module)
