@@ -16,6 +16,7 @@ PURE = frozenset(
     {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
+    | {"contextlib"}
     | {"typing_extensions"}  # for type checkers, which treat it as standard library
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
@@ -23,6 +24,7 @@ PURE = frozenset(
 IMPURE = (
     "_node",
     "_admin",
+    "_viewer",
     "unstable",
     "_journal.startup",
     "recovery",
@@ -37,11 +39,14 @@ IMPURE = (
 )
 """The modules that are not pure. No pure module imports them."""
 
-WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.state_machine")
+WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 """Pure modules that may log: they call user code, and report its errors."""
 
 WITH_IMPORTS = ("_state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
+
+WITH_INTROSPECTION = ("_state_machine.copying", "_state_machine.unstorable")
+"""Pure modules that may inspect a State's objects, and name the types of its values."""
 
 WITH_SECRETS = ("_state_machine.commands",)
 """Pure modules that generate ids for a proposer, before the command reaches the algorithm."""
@@ -78,6 +83,8 @@ def _may_import(module: str, name: str) -> bool:
             return not any(f"{name}.".startswith(f"wraft.core.{other}.") for other in IMPURE)
         case ["random", attribute]:
             return attribute == "Random"
+        case ["datetime" | "decimal" | "gc" | "sys" | "uuid", *_] if module in WITH_INTROSPECTION:
+            return True
         case ["ast" | "importlib" | "pathlib" | "sys", *_]:
             return module in WITH_IMPORTS
         case ["secrets", *_]:

@@ -232,13 +232,11 @@ async def test_a_mistake_of_the_state_fails_the_command_that_makes_it(tmp_path: 
                 await cluster.leader.propose(command=True)
 
 
-async def test_a_change_of_what_was_read_fails_the_test(tmp_path: Path) -> None:
+async def test_a_change_outside_a_command_fails_the_test(tmp_path: Path) -> None:
     async def change() -> None:
         async with LocalCluster(Dice, directory=tmp_path, size=1) as cluster:
             await cluster.leader.propose(command=False)
-            (await cluster.leader.read(lambda dice: dice.throws)).clear()
+            cluster.leader.state.throws.clear()
 
-    with pytest.raises(
-        NondeterminismError, match=r"Dice.throws is \[\], but \[1.0\]: it was changed"
-    ):
+    with pytest.raises(NondeterminismError, match=r"Dice.throws was changed outside a command"):
         await change()

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import json
-from base64 import b64decode
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from tests.headless.conftest import only_tcp
@@ -61,11 +59,13 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
         assert doctor.code == 1
         for text in (doctor.out, member.call("status").out, member.log):
             assert f"came to differ at entry {entry}" in " ".join(text.split())
-    assert not (leader.directory / "corrupt-first.json").exists()
-    for member in followers:
-        kept = json.loads((member.directory / "corrupt-first.json").read_text())
-        assert 0 < kept["state"]["luck"] != float(luck)
-        assert msgspec.msgpack.decode(b64decode(kept["snapshot"]))["luck"] == kept["state"]["luck"]
+    assert not (leader.directory / "corrupt-first.backup").exists()
+    restored = new_cluster.member("restored", state="words:Words")
+    restored.program = tmp_path
+    restored.run("restore", "--alone", str(followers[1].directory / "corrupt-first.backup"))
+    restored.start_without_waiting(*STEADY)
+    assert 0 < json.loads(restored.run("state"))["luck"] != float(luck)
+    restored.kill()
 
     restarted = followers[0]
     restarted.kill()
@@ -87,7 +87,7 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     other = new_cluster.member("b", state="words:Words")
     other.program = tmp_path
     other.start(*STEADY)
-    # A member records a digest before it compares it, and the next write makes that durable.
+    # A member records a digest when it has compared it, and the next write makes that durable.
     wait_until(lambda: member.status["comparison"]["agreed_index"])
     other.kill()
     member.run("propose", '"more"')

@@ -62,11 +62,25 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # States that differ
     Mutant(
-        "a modified state is not exposed in a tie",
-        "test_a_modified_state_loses_a_tie",
+        "a member without evidence repairs those whose replay differs",
+        "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
         "core/_driver/corruption.py",
-        "self._replay(request.index) == value",
-        "True",
+        "return is_independent or source.evidence >= doubter.doubted",
+        "return True",
+    ),
+    Mutant(
+        "a snapshot is made from the State that the program holds",
+        "test_a_change_outside_a_command_reaches_nobody",
+        "core/_state_machine/mirror.py",
+        "return deepcopy(state)",
+        "return state",
+    ),
+    Mutant(
+        "migrate never gets a state that cannot be stored",
+        "test_a_correcting_release_heals_a_wrong_value",
+        "core/_state_machine/state_machine.py",
+        "self._take_over_unstorable(old)",
+        "raise",
     ),
     Mutant(
         "a repair omits the last applied entry",
@@ -86,8 +100,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a repair saves the cluster's snapshot instead of its own",
         "test_processes_with_a_random_state_say_so_and_take_one_state",
         "core/_driver/corruption.py",
-        "machine.state_in(own)",
-        "machine.state_in(copy.data)",
+        "encode_backup(raft, own)",
+        "encode_backup(raft, copy.data)",
     ),
     Mutant(
         "a page saves an empty state before a repair",
@@ -107,8 +121,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member stops without recording its latest changes",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
         "core/_driver/corruption.py",
-        "self._record_digest(self._raft.applied_index)",
-        "pass",
+        "index > self._evidence.index and not is_contested",
+        "False",
     ),
     Mutant(
         "a replay is not compared once the program has other fields",
@@ -121,8 +135,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member whose replay differs outvotes a healthy one",
         "test_a_healthy_member_repairs_one_whose_replay_differs",
         "core/_driver/corruption.py",
-        "is_ahead or machine.replay_error or",
-        "is_ahead or",
+        "if reply.digest and not reply.doubted:",
+        "if reply.digest:",
     ),
     Mutant(
         "a page saves a wrong file without a warning",

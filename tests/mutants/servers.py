@@ -70,8 +70,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a damaged backup is restored",
         "test_a_damaged_backup_or_a_used_directory_is_refused",
-        "node/_cli/backup.py",
-        "if sha256(body).digest() != digest:",
+        "node/_data_directory.py",
+        "if hashlib.sha256(body).digest() != digest:",
         "if False:",
     ),
     Mutant(

@@ -98,7 +98,7 @@ VERSION_BUGS = (
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "_take_snapshot",
-        "if self.state_error or self.corruption.refusal:",
+        "if self.state_error or self.corruption.refusal or self.corruption.dispute:",
         "if False:",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from copy import deepcopy
 from functools import partial
 from typing import Any, ClassVar
@@ -328,12 +328,53 @@ async def test_a_draft_neither_checks_nor_records() -> None:
         assert (await site.stored()).digest.index == len(site.log)
 
 
-async def test_a_lone_member_that_modifies_its_state_stops_nobody_else() -> None:
+async def test_a_lone_member_with_a_wrong_record_stops_nobody_else() -> None:
+    class Unprotected(Expenses):
+        mirror: ClassVar[bool] = False
+
     site = Site()
-    async with site.run(Expenses()) as ann:
+    async with site.run(Unprotected()) as ann:
         await site.keep(ann, 1)
         await write(ann)
-        (await ann.read(lambda state: state.items)).popitem()
+        ann.state.items.popitem()
         await asyncio.sleep(RECORDED)
     async with site.run(Expenses(), "newcomer") as newcomer:
         assert await titles(newcomer) == ["Typo", "Hotel"]
+
+
+@pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ann", ""])
+async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
+    goes_back: str,
+) -> None:
+    site, stacks = Site(), {name: AsyncExitStack() for name in ("ann", "ben", "cem")}
+    nodes: dict[str, Node[Any]] = {}
+
+    async def start(name: str, program: type[Expenses]) -> None:
+        await stacks[name].aclose()
+        nodes[name] = await stacks[name].enter_async_context(site.run(program(), name))
+
+    async with stacks["ann"], stacks["ben"], stacks["cem"]:
+        for name in stacks:
+            await start(name, Expenses)
+        await asyncio.sleep(RECORDED)
+        await stacks["cem"].aclose()
+        await write(nodes["ann"])
+        await asyncio.sleep(RECORDED)
+        for node in nodes.values():
+            node.halt(Stopped("killed"))
+        site.log = (await site.stored()).entries
+        for name in stacks:
+            await start(name, Validating)
+        await asyncio.sleep(10 * RECORDED)
+        assert nodes["cem"].status().comparison.disputing_members == ("ann", "ben")
+        with pytest.raises(StateFailed, match="the log is needed to go back"):
+            nodes["cem"].admin.take_snapshot()
+        for name in goes_back.split():
+            await start(name, Expenses)
+            await asyncio.sleep(RECORDED)
+        if not goes_back:
+            nodes["cem"].admin.take_snapshot(accept_replay=True)
+        await asyncio.sleep(100 * RECORDED)
+        for node in nodes.values():
+            assert await titles(node) == (["Typo", "Hotel"] if goes_back else ["Wrong"])
+            assert node.status().log.compaction_error is None

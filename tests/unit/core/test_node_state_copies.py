@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
-from wraft.core.errors import OperationRefused, RaftError, StateFailed
+from wraft.core.errors import OperationRefused, RaftError
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
@@ -71,17 +71,6 @@ async def test_a_peer_that_does_not_answer_is_named() -> None:
     async with member(A, bootstrap=True) as one:
         with pytest.raises(OperationRefused, match=f"{B} has not sent its state"):
             await one.admin.fetch_state(B, KeyValue(), timeout=0.01)
-
-
-async def test_a_state_that_cannot_be_saved_gives_no_copy_and_stops_nobody() -> None:
-    async with three() as (one, other, _):
-        items(other)["x"] = object()  # type: ignore[assignment]  # the mistake
-        assert (await one.admin.fetch_state(B, KeyValue()))[0] == 0
-        with pytest.raises(StateFailed, match="cannot be saved"):
-            await other.admin.backup()
-        await one.propose(KeyValue.put("y", "1"))
-        assert "has no digest" in await eventually(lambda: other.status().comparison.error)
-        assert other.status().error is None
 
 
 async def test_a_fetch_ends_when_its_member_stops() -> None:

@@ -4,7 +4,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import suppress
 from copy import deepcopy
-from typing import Any
+from typing import Any, ClassVar
 
 import anyio
 import pytest
@@ -26,6 +26,7 @@ RUNS: list[None] = []
 
 
 class Work(Struct):
+    mirror: ClassVar[bool] = False  # so that each command runs once
     done: int = 0
 
     @command

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 from prometheus_client import CollectorRegistry
 
+from tests.unit.core.careless import Careless
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Config, Node
 from wraft.core.interfaces import BoundedStorage
@@ -98,7 +99,7 @@ async def test_the_metrics_warn_of_the_quota() -> None:
 
 
 async def test_the_metrics_show_a_snapshot_that_fails() -> None:
-    state, metrics, transport = KeyValue(), Metrics(), MemoryNetwork().transport()
+    state, metrics, transport = Careless(), Metrics(), MemoryNetwork().transport()
     registry = registered(metrics)
 
     def failed() -> float | None:
@@ -107,8 +108,7 @@ async def test_the_metrics_show_a_snapshot_that_fails() -> None:
     async with Member(state, KEY, node_id="a", transport=transport, metrics=metrics) as member:
         await member.init(alone=True)
         assert failed() == 0
-        state.items["wrong type"] = 1  # type: ignore[assignment]
-        member.node.admin.take_snapshot()
+        await member.node.propose(Careless.slip("None"))
         await until(lambda: failed() == 1, "the failed snapshot", 60)
 
 

@@ -1,7 +1,7 @@
 """Members find a state that differs, and repair it. Simulated members have the real driver."""
 
 from collections.abc import Callable
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import pytest
 from msgspec.structs import replace
@@ -96,6 +96,13 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
     assert judge(replies, set(voters), "a", is_complete=is_complete) == list(right)
 
 
+@pytest.mark.parametrize("evidence", [{"evidence": 6}, {"is_witness": True}])
+def test_evidence_outweighs_a_majority(evidence: dict[str, Any]) -> None:
+    newcomer = DigestReply(1, 1, b"", b"edited", 0, warns=False, evidence=5)
+    replies = {"a": newcomer, "b": newcomer, "c": replace(newcomer, digest=b"right", **evidence)}
+    assert judge(replies, set("abc"), "a", is_complete=True) == ["c"]
+
+
 def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
     cluster = Cluster()
     cluster.write()
@@ -126,7 +133,7 @@ def test_a_corrupt_member_serves_no_read_until_it_is_repaired(is_leader: bool, k
     cluster.run(3)
     assert (cluster.ledger(name).stain, cluster.are_equal(), cluster.read(name)) == (1, True, None)
     (copy,) = copies
-    assert bytes([7 * 31 + 1]) in copy.data
+    assert bytes([7 * 31 + 1]) in copy.backup
     for each in cluster.members:
         comparison = cluster.check(each).comparison()
         assert (comparison.mismatch, comparison.corrupt_members) == (copy.mismatch, ())
@@ -165,31 +172,11 @@ def test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash(crashes_early: b
     assert (cluster.are_equal(), cluster.counts["repaired"]) == (True, 1 + crashes_early)
 
 
-@pytest.mark.parametrize("is_leader", [False, True])
-@pytest.mark.parametrize("kept", [0.0, 1.0])
-@pytest.mark.parametrize("has_snapshot", [False, True])
-def test_a_modified_state_loses_a_tie(is_leader: bool, kept: float, has_snapshot: bool) -> None:
-    cluster = Cluster(kept=kept)
-    follower, away = cluster.followers
-    bad, good = (cluster.leader, follower) if is_leader else (follower, cluster.leader)
-    cluster.simulated.crash(away)
-    cluster.write()
-    cluster.run(1)
-    if has_snapshot:
-        cluster.members[good].take_snapshot()
-    cluster.ledger(bad).stain = 7
-    cluster.write()
-    cluster.until(lambda: cluster.counts["repaired"] or cluster.check(good).refusal)
-    assert (cluster.check(good).repairs, cluster.read(good), cluster.read(bad)) == (0, None, None)
-    assert cluster.ledger(bad) == cluster.ledger(good)
-
-
 def test_a_tie_that_only_an_absent_voter_can_break_stops_nobody() -> None:
     cluster = Cluster()
     good, away = cluster.followers
     cluster.simulated.crash(away)
     cluster.ledger(cluster.leader).stain = 7
-    cluster.members[cluster.leader].take_snapshot()  # So its log reproduces the wrong state.
     cluster.write()
     cluster.run(20)
     assert not cluster.counts["repaired"]

@@ -56,7 +56,7 @@ def test_without_a_snapshot_the_member_continues_and_says_why(
     for number in range(5):
         rig.submit(str(number), "v")
     assert (rig.driver.error, rig.checkpoints) == (None, [])
-    assert "member a cannot compact its log: the state cannot be saved" in caplog.text
+    assert "member a cannot compact its log: KeyValue holds a value" in caplog.text
     status = status_of_member(rig.driver)
     assert "Expected `str`" in str(status.log.compaction_error)
     del rig.state.items["wrong type"]

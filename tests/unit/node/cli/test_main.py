@@ -163,6 +163,5 @@ def test_a_backup_whose_result_cannot_be_printed_does_not_claim_that_nothing_cha
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr("wraft.node._cli.backup.call_member", Mock())
-    monkeypatch.setattr("wraft.node._cli.backup.msgspec.msgpack.encode", lambda _: b"")
     monkeypatch.setattr("wraft.node._cli.backup.write_result", Mock(side_effect=BrokenPipeError()))
     assert main(["backup", str(tmp_path / "file"), "--data", "data"]) == ExitCode.OUTCOME_UNKNOWN

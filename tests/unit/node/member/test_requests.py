@@ -201,5 +201,5 @@ async def test_a_snapshot_is_stored_before_the_response() -> None:
 async def test_a_snapshot_that_fails_is_reported() -> None:
     async with make_member(NotJson()) as member:
         await failure(member, propose(1))
-        assert "see the member's log" in str(await failure(member, TakeSnapshot(0.01)))
+        assert "this state has no snapshot" in str(await failure(member, TakeSnapshot(60)))
     assert (await failure(member, TakeSnapshot(10))).error == "Stopped"

@@ -14,7 +14,7 @@ from tests.unit.node.client.members import cluster
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Put
 from wraft.coordination._state import queries as q
-from wraft.core import TooLarge
+from wraft.core import Admin, TooLarge
 from wraft.node import Rights
 from wraft.node._member import requests as r
 from wraft.node._service import budget
@@ -77,7 +77,7 @@ async def test_the_work_of_a_token_leaves_half_of_the_time_to_the_member(
         owner, name = {
             "query": (q.GetEntries, "answer"),
             "watch": (q.GetChanges, "answer"),
-            "request": (r, "_state_json"),
+            "request": (Admin, "export_json"),
         }[kind]
         calls = slow_down(monkeypatch, owner, name)
         connections = [Connection(server, "eve") for _ in range(20)]

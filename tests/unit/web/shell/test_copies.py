@@ -146,7 +146,7 @@ async def test_a_file_has_the_timers_of_pending_changes(devices: Devices, ann: B
     for command in SET, Add(99), SET, Add(-1):  # The second one is refused.
         ben.app.member.propose(command)
     room = ben.session.room
-    assert list(room.optimistic_contents.timeline.timers) == [3, 4]
+    assert list(room.salvage().timeline.timers) == [3, 4]
     assert list(ben.session.node.contents.timeline.timers) == [1]
     await file(devices, ben)
     assert await ben.app.member.propose(SET) == 5

@@ -51,20 +51,20 @@ class OwnSnapshots:
 
 
 @pytest.mark.parametrize(
-    "state, part",
+    "state, parts",
     [
         (TodoState({"b": Todo("Käse", completed=True), "a": Todo("🥛")}, 7, "Shop"), "state"),
         (Plan("Tools", {"3": Slot("Saw", "a", "Ada")}), "state"),
         (Numbers([0.1]), "state"),
-        (Numbers([inf]), "snapshot"),
-        (Limit(inf), "snapshot"),  # JSON makes it null, which is also valid here.
-        (Grid({(1, 2): "x"}), "snapshot"),
+        (Numbers([inf]), "state snapshot"),
+        (Limit(inf), "state snapshot"),  # JSON makes it null, which is also valid here.
+        (Grid({(1, 2): "x"}), "state snapshot"),
         (OwnSnapshots(b"\xff\x00"), "snapshot"),
     ],
 )
-def test_a_file_gives_back_its_state(state: Any, part: str) -> None:
+def test_a_file_gives_back_its_state(state: Any, parts: str) -> None:
     text = encode_file("app", Contents(state, Timeline()))
-    assert json.loads(text).keys() == {"app", "state_version", "now", part}
+    assert json.loads(text).keys() == {"app", "state_version", "now", *parts.split()}
     assert repr(decode_file(text, "app", type(state)()).state) == repr(state)
 
 

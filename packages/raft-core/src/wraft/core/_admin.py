@@ -5,8 +5,6 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from secrets import randbits, token_hex
 
-import msgspec
-
 from wraft.core._checks import (
     check_flag,
     check_names,
@@ -21,6 +19,7 @@ from wraft.core._consensus.effects import Bootstrap
 from wraft.core._consensus.membership import bootstrap
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.operations import OperationDone
+from wraft.core._driver.state_copies import encode_backup
 from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Contents
@@ -28,7 +27,6 @@ from wraft.core._types import Index, NodeId
 from wraft.core._wire.messages import MembersChange, StateChunk
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State, Storage
-from wraft.core.recovery import Backup
 
 
 class Admin:
@@ -272,17 +270,17 @@ class Admin:
 
         Members also do this automatically: see ``Config.snapshot_entries``.
 
-        :param accept_replay: if this member's replay differed (``Status.comparison``), continue
-            with the state that it produced. The earlier state is then lost
-        :raises StateFailed: the state cannot apply an entry, or its replay differed
+        :param accept_replay: if a member's replay differed (``Status.comparison``), make this
+            member's current state the cluster's. The earlier state is then lost
+        :raises StateFailed: no snapshot was taken; the message says why
         :raises Stopped: this member is not running
         """
         driver = self._started()
         if driver.error is not None:
             raise Stopped(f"this member cannot take a snapshot: {driver.error}")
         driver.request_snapshot(accept_replay=accept_replay)
-        if driver.state_error is not None:
-            raise StateFailed(driver.state_error)
+        if reason := driver.state_error or driver.corruption.refusal or driver.compaction_error:
+            raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Wait until a leader has reached a majority. Raises as ``Node.read`` does."""
@@ -300,11 +298,19 @@ class Admin:
 
         def encode(_: object) -> bytes:
             driver = self._started()
-            applied = driver.raft.applied_index
-            configurations = [one for index, one in driver.raft.configurations if index <= applied]
-            return msgspec.msgpack.encode(Backup(configurations[-1], driver.snapshot_of_state()))
+            return encode_backup(driver.raft, driver.snapshot_of_state())
 
         return await self._read(encode, timeout=timeout)
+
+    def export_json(self) -> bytes:
+        """Return the fields of this member's state as JSON. It may be stale: see ``Node.read``.
+
+        Unlike ``backup``, this works while the state holds a value that cannot be stored.
+
+        :raises StateFailed: JSON cannot represent the state
+        :raises Stopped: this node was never started
+        """
+        return self._started().export_json()
 
     async def prepare_successor(
         self, storage: Storage, *, cluster: str, metadata: Mapping[str, bytes]

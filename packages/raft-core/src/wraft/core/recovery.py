@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from wraft.core._checks import requester
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Restored
+from wraft.core._driver.state_copies import Backup
 from wraft.core._journal.records import restore
 from wraft.core._journal.startup import (
     append_and_wait,
@@ -342,13 +343,6 @@ def _others(configuration: Configuration, node_id: NodeId) -> tuple[NodeId, ...]
 
 
 # --- backups --------------------------------------------------------------------------------------
-
-
-class Backup(Struct, frozen=True, array_like=True):
-    """What ``Admin.backup`` encodes: the state machine, and the configuration at that point."""
-
-    configuration: Configuration
-    data: bytes
 
 
 async def restore_backup(

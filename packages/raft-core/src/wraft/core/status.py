@@ -69,7 +69,7 @@ class LogStatus(Struct, frozen=True, kw_only=True):
     terms: tuple[tuple[Index, Term], ...] = ()
     """The first entry of each term in the log."""
     compaction_error: str | None = None
-    """Why the latest attempt to take a snapshot failed. The log grows until one succeeds."""
+    """Why this member takes no snapshots. The log grows until it does."""
 
     @property
     def first_index(self) -> Index:
@@ -147,6 +147,11 @@ class StateStatus(Struct, frozen=True, kw_only=True):
     stuck_entry: Index = 0
     """The entry that this member cannot apply if it contains commands, otherwise 0. If no program
     can apply it, skip it with ``force_new_cluster``."""
+    unstorable: str | None = None
+    """Describes a value in the state that cannot be stored, such as None in a ``str`` field.
+    Commands and reads still work, but snapshots and backups fail until it is replaced."""
+    undone_change: str | None = None
+    """Describes the latest change that this program made to the state outside a command."""
 
 
 class Status(Struct, frozen=True, kw_only=True):
@@ -219,6 +224,8 @@ def status_of_member(driver: Driver) -> Status:
             error=driver.state_error,
             missing_release=driver.missing_release,
             stuck_entry=driver.stuck_entry,
+            unstorable=driver.unstorable,
+            undone_change=driver.undone_change,
         ),
         log=replace(
             status.log,

@@ -74,6 +74,7 @@ if TYPE_CHECKING:
         is_removed,
     )
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
+    from wraft.core._state_machine.copying import copy_of
     from wraft.core._state_machine.introspection import (
         app_name_of,
         apply_function,
@@ -91,6 +92,7 @@ if TYPE_CHECKING:
         stored_version,
     )
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
+    from wraft.core._state_machine.unstorable import export_json
     from wraft.core._wire.codec import (
         decode_any_message,
         decode_header,
@@ -113,6 +115,7 @@ else:
             "is_removed",
         ],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
+        "_state_machine.copying": ["copy_of"],
         "_state_machine.introspection": [
             "app_name_of",
             "apply_function",
@@ -130,6 +133,7 @@ else:
             "stored_version",
         ],
         "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
+        "_state_machine.unstorable": ["export_json"],
         "_wire.codec": [
             "decode_any_message",
             "decode_header",

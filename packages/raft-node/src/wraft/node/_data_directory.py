@@ -5,8 +5,8 @@ It contains `member.json` (the identity), the journal, the control socket, `appl
 on `lock`, which the operating system releases when the process exits, even after SIGKILL or if
 forked children are still running.
 
-A state that differed from the cluster's is saved to `corrupt-first.json` the first time, and to
-`corrupt-latest.json` after that.
+A state that differed from the cluster's is backed up to `corrupt-first.backup` the first time, and
+to `corrupt-latest.backup` after that.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ import hashlib
 import os
 import re
 import socket
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
@@ -23,24 +24,60 @@ from typing import TYPE_CHECKING, BinaryIO, Final, Self
 
 import msgspec
 
-from wraft.core import NodeId
-from wraft.node._errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.core import MsgpackDecoder, NodeId
+from wraft.node._errors import DataDirectoryInUse, DataDirectoryRefused, NodeError
 from wraft.transport.common import JsonDecoder
 
 if TYPE_CHECKING:
     from filelock import BaseFileLock
-
-    from wraft.core.status import CorruptState
 
 FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
 APPLYING: Final = "applying"
-FIRST_CORRUPT: Final = "corrupt-first.json"
-LATEST_CORRUPT: Final = "corrupt-latest.json"
+FIRST_CORRUPT: Final = "corrupt-first.backup"
+LATEST_CORRUPT: Final = "corrupt-latest.backup"
 
 _IDENTITY: Final = "member.json"
+_BACKUP_HEADER: Final = b"wraft backup 1\n"
+
+
+class BackupFile(msgspec.Struct, frozen=True):
+    """A backup. Its file has a header, the SHA-256 of the rest, and these fields in MessagePack."""
+
+    cluster: str
+    created: str
+    """The member's time, like "2026-12-28 01:30:00 UTC"."""
+    state: str
+    """The class of the state, "module:Class"."""
+    data: bytes
+
+    @classmethod
+    def create(cls, cluster: str, state: str, data: bytes) -> Self:
+        """Return a backup with the current time."""
+        return cls(cluster, time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime()), state, data)
+
+    @classmethod
+    def read(cls, path: Path) -> Self:
+        """:raises NodeError: the file is unreadable, damaged, or not a backup"""
+        try:
+            with path.open("rb") as file:
+                if file.read(len(_BACKUP_HEADER)) != _BACKUP_HEADER:
+                    raise NodeError(f"{path} is not a file from this version of `wraft backup`")
+                digest, body = file.read(hashlib.sha256().digest_size), file.read()
+        except OSError as error:
+            raise NodeError(f"{path} cannot be read: {error.strerror}") from error
+        if hashlib.sha256(body).digest() != digest:
+            raise NodeError(
+                f"{path} is truncated or damaged: use another copy, or an earlier backup"
+            )
+        return MsgpackDecoder(cls).decode(body)
+
+    def write(self, file: BinaryIO) -> None:
+        """Write the whole file."""
+        body = msgspec.msgpack.encode(self)
+        file.writelines((_BACKUP_HEADER, hashlib.sha256(body).digest(), body))
 
 
 class Identity(msgspec.Struct, frozen=True, kw_only=True):
@@ -167,22 +204,14 @@ class DataDirectory:
         self.identity = None
         return target
 
-    def keep_corrupt(self, state: object, corrupt: CorruptState) -> None:
+    def keep_corrupt(self, backup: BackupFile) -> None:
         """Store a state that is about to be replaced. The first one is never overwritten.
 
         :raises DataDirectoryRefused: the file cannot be written
         """
-        fields = None
-        with suppress(TypeError, ValueError):  # JSON cannot hold every State; `snapshot` can.
-            fields = msgspec.Raw(msgspec.json.encode(state))
-        content = {
-            "mismatch": corrupt.mismatch,
-            "applied_index": corrupt.index,
-            "state": fields,
-            "snapshot": corrupt.data,
-        }
         name = LATEST_CORRUPT if (self.path / FIRST_CORRUPT).exists() else FIRST_CORRUPT
-        _write_json(self.path / name, content)
+        with write_file(self.path / name, DataDirectoryRefused, replace=True) as file:
+            backup.write(file)
 
     def close(self) -> None:
         """Release the lock. Idempotent."""

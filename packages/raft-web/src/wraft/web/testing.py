@@ -30,7 +30,7 @@ from wraft.core import RaftError, Refused
 from wraft.core.unstable import Contents, Guess
 from wraft.testing import Replica
 from wraft.web._shell.page.urls import format_fragment
-from wraft.web._view.optimistic import OptimisticState
+from wraft.web._view.optimistic import OptimisticState, copy_contents
 from wraft.web._view.rendering import App, InvalidField, call_handler
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
@@ -436,7 +436,8 @@ class _Room:
     def optimistic_state(self) -> Any:
         machine, now = self._visit.replica.machine, self._visit.replica.now
         guess = partial(Guess, self.me.id, now, machine.version, is_owner=self.is_owner)
-        return self._optimistic.of(self.contents, self.changes, guess).state
+        copy = partial(copy_contents, self.contents)
+        return (self._optimistic.of(copy, self.changes, guess) or self).state
 
     @property
     def status(self) -> NoReturn:

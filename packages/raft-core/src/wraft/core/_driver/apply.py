@@ -1,7 +1,6 @@
 """Applies committed commands, and detects which of a peer's proposals were already applied."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from copy import deepcopy
 
 from msgspec import Struct
 
@@ -140,9 +139,7 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
 
 def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachine:
     """Return a copy of ``machine`` with these entries, up to the first that cannot be applied."""
-    copy = StateMachine(deepcopy(machine.state))
-    copy.restore(machine.snapshot(), machine.version)
-    copy.quota_bytes = machine.quota_bytes
+    copy = machine.copy()
     for count, entry in enumerate(entries):
         try:
             apply_again([entry], copy)

@@ -61,6 +61,7 @@ from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.unstorable import export_json
 from wraft.core._types import (
     MAX_METADATA_BYTES,
     Entry,
@@ -278,8 +279,18 @@ class Driver:
 
     @property
     def compaction_error(self) -> str | None:
-        """Why the latest attempt to take a snapshot failed, or None."""
-        return self._compaction.error
+        """Why this member takes no snapshots, or None."""
+        return self._machine.unstorable or self.corruption.dispute or self._compaction.error
+
+    @property
+    def unstorable(self) -> str | None:
+        """Which value of the state cannot be stored, or None."""
+        return self._machine.unstorable
+
+    @property
+    def undone_change(self) -> str | None:
+        """The latest change made outside a command, or None."""
+        return None if self._machine.mirror is None else self._machine.mirror.undone
 
     # --- clients -------------------------------------------------------------------------------
 
@@ -394,7 +405,7 @@ class Driver:
     def request_snapshot(self, *, accept_replay: bool = False) -> None:
         """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
         if accept_replay:
-            self._machine.replay_error = None
+            self.corruption.accept_replay()
         self.raft.wants_snapshot, self.is_routine = True, False
         self.tick()
 
@@ -408,7 +419,16 @@ class Driver:
         try:
             return self._machine.snapshot()
         except Exception as error:  # `State.snapshot` is the user's code.
-            raise StateFailed(f"the state cannot be saved: {error}") from error
+            raise StateFailed(self._machine.unstorable or str(error)) from error
+
+    def export_json(self) -> bytes:
+        """See ``Admin.export_json``."""
+        state = self._machine.state
+        try:
+            return export_json(state)
+        except Exception as error:  # The user's values.
+            name = type(state).__name__
+            raise StateFailed(f"a state of {name} cannot be converted to JSON: {error}") from error
 
     def require_running(self) -> None:
         """:raises Stopped: the member has stopped (``Removed`` if it was removed)"""
@@ -731,6 +751,8 @@ class Driver:
         if raft.configuration_index != self.audit.index:
             self.audit.update()
         self._carry_out(out)
+        if type(out.write) is Write and out.write.entries:
+            self.corruption.on_written(out.write.entries)
         if self.error is None and self.corruption.repair():
             self._update_timers()
             self._take_snapshot(is_repaired=True)
@@ -792,6 +814,8 @@ class Driver:
         machine, corruption, entries = self._machine, self.corruption, out.apply
         if out.install is not None:
             self._applier.install(out.install)
+            index = out.install.index
+            corruption.on_installed(index, self._journal.evidence.get(index, 0))
         if 0 < corruption.stop_at <= self.raft.applied_index:
             entries = self._apply_until_digest(out)
         if machine.error is None:
@@ -869,7 +893,7 @@ class Driver:
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Pass the algorithm a snapshot of the state at its applied index."""
         self.raft.wants_snapshot = False
-        if self.state_error or self.corruption.refusal:
+        if self.state_error or self.corruption.refusal or self.corruption.dispute:
             return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
@@ -884,9 +908,10 @@ class Driver:
                 seconds,
             )
         if isinstance(data, str):
-            self._compaction.error = data
+            self._compaction.error = None if self._machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
+            self._journal.evidence = {index: self.corruption.evidence_at(index)}
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 

@@ -188,7 +188,7 @@ class DurableQueue(Timed):
         require_proposable(data, sender or self._sender)
         if len(self.commands) >= MAX_PENDING:
             raise Overloaded("queued commands", MAX_PENDING)
-        item = QueuedCommand(self._next_key, record, command)
+        item = QueuedCommand(self._next_key, record, self._machine.decode_command(data))
         item.done = done
         try:
             self._storage[item.key] = _encode(record)

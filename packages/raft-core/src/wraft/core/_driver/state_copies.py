@@ -14,9 +14,11 @@ from math import inf
 from typing import Final
 
 from msgspec import Struct
+from msgspec.msgpack import encode
 from msgspec.structs import replace
 
 from wraft.core._config import MAX_PROPOSAL_BYTES
+from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine.state_machine import StateMachine
@@ -27,6 +29,23 @@ _log = logging.getLogger("wraft.core")
 
 _MAX_CHUNK_BYTES: Final = MAX_PROPOSAL_BYTES - MAX_METADATA_BYTES
 """With the metadata, a chunk must still fit in a message of any transport."""
+
+
+class Backup(Struct, frozen=True, array_like=True):
+    """What ``Admin.backup`` encodes: the state machine, and the configuration at that point."""
+
+    configuration: Configuration
+    data: bytes
+
+
+def encode_backup(raft: RaftState, snapshot: bytes) -> bytes:
+    """Return a backup from a snapshot of the state at the applied index."""
+    return encode(Backup(configuration_at(raft, raft.applied_index), snapshot))
+
+
+def configuration_at(raft: RaftState, index: Index) -> Configuration:
+    """Return the configuration that was in effect after this entry."""
+    return next(one for at, one in reversed(raft.configurations) if at <= index)
 
 
 class _Fetch(Struct):
@@ -155,7 +174,7 @@ class StateCopies(Timed):
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
                 _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
-                then = next(one for at, one in reversed(self._raft.configurations) if at <= index)
+                then = configuration_at(self._raft, index)
                 return StateChunk(
                     request.request, index, machine.version, len(data), 0, data, then.metadata
                 )

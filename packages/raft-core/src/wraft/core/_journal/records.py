@@ -12,7 +12,16 @@ from msgspec.structs import replace
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.effects import Checkpoint, Write
 from wraft.core._consensus.log import Log, Restored, decode_snapshot, encode_snapshot
-from wraft.core._types import CONFIGURATION, MAX_COUNT, Entry, NodeId, Release, Term, generation_of
+from wraft.core._types import (
+    CONFIGURATION,
+    MAX_COUNT,
+    Entry,
+    Index,
+    NodeId,
+    Release,
+    Term,
+    generation_of,
+)
 from wraft.core._wire.records import (
     CheckpointRecord,
     DigestRecord,
@@ -76,7 +85,9 @@ def synced_record(
     return encode_record(Step(sequence, term, voted_for, 0, (), incarnation=incarnation))
 
 
-def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) -> bytes:
+def checkpoint_record(
+    sequence: int, node_id: NodeId, checkpoint: Checkpoint, evidence: Index = 0
+) -> bytes:
     """Encode a checkpoint. ``sequence`` is one more than that of the last record it replaces."""
     return encode_record(
         CheckpointRecord(
@@ -90,6 +101,7 @@ def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) ->
             tuple(checkpoint.entries),
             checkpoint.commit_index,
             checkpoint.incarnation,
+            evidence,
         )
     )
 
@@ -164,7 +176,7 @@ def _apply_checkpoint(restored: Restored, data: bytes) -> Log:
     restored.sequence = record.sequence
     restored.term = record.term
     restored.voted_for = record.voted_for
-    restored.snapshot = snapshot
+    restored.snapshot, restored.evidence = snapshot, record.evidence
     restored.base_index = record.base_index
     restored.base_term = record.base_term
     restored.commit_index = record.commit_index
@@ -221,6 +233,8 @@ def _apply_digest(restored: Restored, log: Log, record: DigestRecord) -> None:
         restored.digest = record
         # The entry was applied, so the first step replays it, before anybody can read the state.
         restored.commit_index = max(restored.commit_index, record.index)
+    else:
+        restored.evidence = max(restored.evidence, record.evidence)
 
 
 def _apply_loss(restored: Restored, journal: Journal) -> None:

@@ -38,6 +38,8 @@ class JournalWriter:
     def __init__(self, config: Config, restored: Restored, storage: LoadedStorage) -> None:
         limited = storage if isinstance(storage, BoundedStorage) else None
         self.compaction = Compaction(config, restored, limited)
+        self.evidence = {self.compaction.snapshot_index: restored.evidence}
+        """``CheckpointRecord.evidence`` of the member's own latest snapshot, by its index."""
         self._node_id = restored.node_id
         self._sequence = restored.sequence
         self._storage = storage
@@ -58,11 +60,11 @@ class JournalWriter:
         record = synced_record(self._sequence, term, voted_for, new)
         self._storage.append(record, _ignore, sync=True)
 
-    def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
+    def write_digest(self, index: Index, digest: Digest, evidence: Index, done: Done) -> None:
         """Store the digest of the state after entry ``index``."""
         self._sequence += 1
-        parts = digest.recorded_parts()
-        record = encode_record(DigestRecord(self._sequence, index, parts, digest.failed_count))
+        parts, failed_count = digest.recorded_parts(), digest.failed_count
+        record = encode_record(DigestRecord(self._sequence, index, parts, failed_count, evidence))
         self.compaction.on_record(len(record))
         self._storage.append(record, done, sync=False)
 
@@ -71,7 +73,8 @@ class JournalWriter:
             # A storage may keep synced records in a safer place than checkpoints.
             self.write_incarnation(checkpoint.term, checkpoint.voted_for, checkpoint.incarnation)
         self._sequence += 1
-        record = checkpoint_record(self._sequence, self._node_id, checkpoint)
+        evidence = self.evidence.get(checkpoint.snapshot.index, 0)
+        record = checkpoint_record(self._sequence, self._node_id, checkpoint, evidence)
         self.compaction.on_checkpoint(len(record), checkpoint.snapshot.index)
         self._storage.checkpoint(record, done)
 
@@ -169,7 +172,7 @@ class Compaction:
         try:
             data = machine.snapshot()
         except Exception as error:  # noqa: BLE001 - the user's code
-            return f"the state cannot be saved: {type(error).__name__}: {error}"
+            return machine.unstorable or f"the state cannot be saved: {error!r}"
         # The checkpoint also contains the latest entries.
         size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
         if self._storage is not None and not self._storage.can_store_checkpoint(size):

@@ -71,6 +71,10 @@ class Notifications:
         """Call ``callback`` with the sender and data of each datagram."""
         return self._messages.add(callback)
 
+    def on_state_replaced(self) -> None:
+        """Tell the observers of the state that it has changed without a command."""
+        self._state.call()
+
     def notify(self, driver: Driver) -> None:
         if self._applied_index != driver.raft.applied_index:
             self._applied_index = driver.raft.applied_index
@@ -102,6 +106,7 @@ class Notifications:
             tuple(driver.dropped.incompatible),
             tuple(driver.peer_headers.other_clusters),
             driver.state_error,
+            driver.unstorable,
             driver.corruption.corrupt_members,
             outdated_members(raft),
             lagging_members(raft),

@@ -162,7 +162,7 @@ def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of va
     if isinstance(value, dict):
         return _each(list(value)), _each(list(value.values()))
     if isinstance(value, (set, frozenset)):
-        return sorted(map(_encoded, value))
+        return sorted(map(encode_canonical, value))
     if is_dataclass(value):
         return _each([getattr(value, field.name) for field in fields(value)])
     if hasattr(value, "__attrs_attrs__"):
@@ -170,7 +170,8 @@ def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of va
     return _UNSET if value is msgspec.UNSET else value
 
 
-def _encoded(value: object) -> bytes:
+def encode_canonical(value: object) -> bytes:
+    """Encode a value so that equal values have equal bytes."""
     return _encode(_canonical(value))
 
 

@@ -7,6 +7,7 @@ reapplied at most once.
 """
 
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 
 from wraft.core._state_machine.introspection import Serializer
@@ -34,9 +35,18 @@ class Rollback:
 
     def reset(self, saved: bytes, *, is_own: bool = False) -> None:
         """Start over from ``saved``. Set ``is_own`` if this serializer produced it."""
+        self.reset_with(
+            partial(self._serializer.load_own if is_own else self._serializer.load, saved)
+        )
         self._saved, self._is_own = saved, is_own
-        self._changes: list[Callable[[], object]] = []
         self._budget = max(len(saved), _MIN_WEIGHT)
+
+    def reset_with(self, load: Callable[[], None]) -> None:
+        """Start over from a state that cannot be saved, and that ``load`` restores."""
+        self._load = load
+        self._saved, self._is_own = b"", False
+        self._changes: list[Callable[[], object]] = []
+        self._budget = _MIN_WEIGHT
 
     def record(self, redo: Callable[[], object], size: int = 0) -> None:
         """Record a change that ``redo`` can repeat, and that keeps ``size`` bytes alive."""
@@ -56,7 +66,7 @@ class Rollback:
         if self._is_own and not self._changes and self._serializer.is_unchanged(self._saved):
             return
         try:
-            (self._serializer.load_own if self._is_own else self._serializer.load)(self._saved)
+            self._load()
             for redo in self._changes:
                 redo()
         except Exception as error:

@@ -183,7 +183,7 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
         if not isinstance(stored, dict | list | tuple):
             continue
         if isinstance(kind, HasFields):
-            values = _by_name(stored, kind)
+            values = fields_by_name(stored, kind)
             if values is None:
                 continue
             is_sparse = isinstance(kind, inspect.TypedDictType) or (
@@ -213,7 +213,9 @@ def is_array(kind: HasFields) -> bool:
     return isinstance(kind, inspect.NamedTupleType) or getattr(kind, "array_like", False)
 
 
-def _by_name(stored: dict[Any, Any] | Sequence[Any], kind: HasFields) -> dict[Any, Any] | None:
+def fields_by_name(
+    stored: dict[Any, Any] | Sequence[Any], kind: HasFields
+) -> dict[Any, Any] | None:
     """Return the stored fields without the tag, or None if they belong to another type."""
     if isinstance(stored, dict) == is_array(kind):
         return None

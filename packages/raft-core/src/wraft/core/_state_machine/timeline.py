@@ -40,6 +40,10 @@ class Timeline(Struct, array_like=True, dict=True):
         self._heap = [(timer.when, number) for number, timer in self.timers.items()]
         heapify(self._heap)
 
+    def copy(self) -> "Timeline":
+        """Return a copy with its own timers."""
+        return Timeline(self.cluster, self.now, self.next_timer, dict(self.timers))
+
     @property
     def deadline(self) -> float:
         """When the next timer is due, or ``inf`` if there is none."""

@@ -486,7 +486,6 @@ class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
     leader_term: Term
     round: Count
     index: Index
-    breaks_tie: bool = False
 
 
 @final
@@ -494,8 +493,9 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     """The sender's digest, or empty if it has none. Only digests of one ``layout`` compare.
 
     ``agreed_index`` is the latest index at which the sender's state matched another member's.
-    ``warns`` means that the sender believes some member to be corrupt, or that its replay differed.
-    ``reproduced`` answers ``breaks_tie``: the sender's snapshot and log lead to this digest.
+    ``warns`` means that the sender knows of a problem, and so needs another verdict. The sender has
+    evidence for its state up to the index ``evidence``, and for all of it if ``is_witness``. Unless
+    ``doubted`` is 0, its replay did not reproduce the digest that it had recorded at that index.
     """
 
     leader_term: Term
@@ -504,7 +504,9 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     digest: bytes
     agreed_index: Index
     warns: bool
-    reproduced: bool = False
+    evidence: Index = 0
+    is_witness: bool = False
+    doubted: Index = 0
 
 
 @final
@@ -512,7 +514,8 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     """Which members have the cluster's state in the receiver's layout, and which are corrupt.
 
     ``corrupt`` and ``tied`` cover all layouts, and ``agreed_index`` is the lowest among them. If
-    the receiver warned without a digest, ``right`` lists all members that could repair it.
+    the receiver's replay differed, ``right`` lists the members that may repair it. ``disputing``
+    lists those that nobody may repair. ``has_quorum`` means that a majority has answered.
     """
 
     leader_term: Term
@@ -521,6 +524,8 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     corrupt: tuple[NodeId, ...]
     agreed_index: Index
     tied: tuple[NodeId, ...] = ()
+    disputing: tuple[NodeId, ...] = ()
+    has_quorum: bool = True
 
 
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict

@@ -1,7 +1,4 @@
-"""`wraft backup` saves a running cluster to a file; `wraft restore` creates a new one from it.
-
-The file consists of `_HEADER`, the SHA-256 of the rest, and a `BackupFile` in MessagePack.
-"""
+"""`wraft backup` saves a running cluster to a file; `wraft restore` creates a new one from it."""
 
 from __future__ import annotations
 
@@ -9,15 +6,11 @@ import asyncio
 import logging
 import os
 from contextlib import closing
-from hashlib import sha256
 from pathlib import Path
-from typing import Final
 
 import click
-import msgspec
 
 from wraft.cli.unstable.options import option
-from wraft.core import MsgpackDecoder
 from wraft.core.recovery import restore_backup
 from wraft.node._cli.force_new_cluster import (
     AWAITS_VOTERS,
@@ -37,13 +30,11 @@ from wraft.node._cli.subcommand import (
     write_result,
 )
 from wraft.node._client.command_connection import call_member
-from wraft.node._data_directory import DataDirectory, Identity, default_name, write_file
+from wraft.node._data_directory import BackupFile, DataDirectory, Identity, default_name, write_file
 from wraft.node._errors import DataDirectoryRefused, NodeError
-from wraft.node._member.requests import BackupFile, TakeBackup
+from wraft.node._member.requests import TakeBackup
 from wraft.node._service.control_socket import describe_user
 from wraft.transport.common import new_member_id
-
-_HEADER: Final = b"wraft backup 1\n"
 
 
 @click.command(cls=Subcommand, writes=True)
@@ -53,8 +44,7 @@ def backup(options: Options, file: Path) -> None:
     """Save every acknowledged write to a new FILE, readable only by you."""
     with write_file(file, NodeError) as stream:
         saved = call_member(find_member(options), TakeBackup(options.timeout))
-        body = msgspec.msgpack.encode(saved)
-        stream.writelines((_HEADER, sha256(body).digest(), body))
+        saved.write(stream)
     text = f"Saved the cluster {saved.cluster} to {file}."
     write_result(options, text, cluster=saved.cluster, created=saved.created)
 
@@ -68,7 +58,7 @@ def backup(options: Options, file: Path) -> None:
 def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> None:
     """Create a new cluster's first member from a FILE that `wraft backup` has written."""
     path = data_directory(options)
-    saved = _read(file)
+    saved = BackupFile.read(file)
     node_id = new_member_id(name or default_name(path))
     identity = Identity(node_id=node_id, cluster_name="restored", state=saved.state)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())  # It warns of a recovery.
@@ -95,16 +85,3 @@ def restore(options: Options, file: Path, name: str | None, *, alone: bool) -> N
     )
     text += f"\n{AWAITS_VOTERS}" if new.awaits_voters else ""
     write_result(options, text, member=node_id, state=saved.state, created=saved.created)
-
-
-def _read(path: Path) -> BackupFile:
-    try:
-        with path.open("rb") as file:
-            if file.read(len(_HEADER)) != _HEADER:
-                raise NodeError(f"{path} is not a file from this version of `wraft backup`")
-            digest, body = file.read(sha256().digest_size), file.read()
-    except OSError as error:
-        raise NodeError(f"{path} cannot be read: {error.strerror}") from error
-    if sha256(body).digest() != digest:
-        raise NodeError(f"{path} is truncated or damaged: use another copy, or an earlier backup")
-    return MsgpackDecoder(BackupFile).decode(body)

@@ -65,7 +65,8 @@ def _require_answering(directory: Path) -> None:
 
 def _exit_code(report: Report) -> ExitCode:
     code = exit_code_of_status(report.status)
-    return ExitCode.DEGRADED if code is ExitCode.DONE and _keeper_errors(report) else code
+    has_problem = _keeper_errors(report) or report.status.state.unstorable
+    return ExitCode.DEGRADED if code is ExitCode.DONE and has_problem else code
 
 
 def _keeper_errors(report: Report) -> list[str]:
@@ -134,7 +135,7 @@ def is_complete(status: Status) -> bool:
         and status.node_id in members
         and set(status.voters) <= reachable
         and not status.peers.lagging_members
-        and not status.comparison.corrupt_members
+        and not (status.comparison.corrupt_members or status.comparison.disputing_members)
     )
 
 

@@ -42,6 +42,7 @@ def examine_report(report: Report) -> Iterator[Finding]:
     yield Finding("cluster id", report.status.cluster or "none")
     yield check_versions(report)
     yield check_states(report.status)
+    yield from check_values(report.status)
     yield from check_size(report.status)
     yield from check_log_time(report.log_time_ahead)
     yield from check_keepers(report.keepers, report.status)
@@ -123,6 +124,14 @@ def check_states(status: Status) -> Finding:
     """Check whether the members have the same state."""
     comparison = status.comparison
     error = f"Here, {comparison.error}." if comparison.error else ""
+    if comparison.disputing_members:
+        return Finding(
+            "states",
+            f"The replay of {', '.join(comparison.disputing_members)} differs from the recorded "
+            "state, and no other member can vouch for those entries.",
+            "Restart all members with the earlier program. To keep the new state instead, run "
+            "`wraft snapshot --accept-replay` on one of them.",
+        )
     if comparison.mismatch is None:
         if error:
             return Finding("states", f"They are not compared. {error}", "Fix the State.")
@@ -134,21 +143,29 @@ def check_states(status: Status) -> Finding:
     return Finding(
         "states",
         " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),
-        "Make `apply` deterministic, do not modify the State anywhere else, and restart each "
-        f"member. A repaired process saves its old state to {FIRST_CORRUPT}, in its data "
-        "directory.",
+        "Make the commands deterministic, and restart each member with the same program. A "
+        f"repaired process saves its old state to {FIRST_CORRUPT} in its data directory, for "
+        "`wraft restore`.",
     )
+
+
+def check_values(status: Status) -> Iterator[Finding]:
+    """Report the slips in the State's code that the member has noticed."""
+    for message in filter(None, (status.state.unstorable, status.state.undone_change)):
+        text, _, advice = message.rpartition(". ")
+        yield Finding("state", f"{text}.", f"{advice}.")
 
 
 def check_size(status: Status) -> Iterator[Finding]:
     """Check the quota, and whether log compaction is working."""
     advice = "Delete data, or restart each member with a larger --quota."
     yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
-    if status.log.compaction_error is not None:
+    is_explained = status.state.unstorable or status.comparison.disputing_members
+    if status.log.compaction_error is not None and not is_explained:
         yield Finding(
             "snapshot",
             f"The log grows with each write, because {status.log.compaction_error}.",
-            "Free some disk space, or fix the State. The member retries automatically.",
+            "Free some disk space. The member retries automatically.",
         )
 
 
@@ -173,7 +190,7 @@ def check_versions(report: Report) -> Finding:
     if status.state.error is not None:
         advice = "Update the program of this member."
         if status.comparison.replay_differs:
-            advice = "If another member is healthy, wait for it to repair this one."
+            advice = "If another member has the recorded state, it repairs this one."
         return Finding("versions", status.state.error, advice)
     errors = status.peers.incompatible.items()
     if text := " ".join(f"{peer}: {error}" for peer, error in errors if not is_keeper(peer)):

@@ -28,7 +28,7 @@ from wraft.core.unstable import (
     check_type,
     types_of_apply,
 )
-from wraft.node._data_directory import ADDRESSES, DataDirectory, Identity, default_name
+from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
 from wraft.node._member.bootstrap import bootstrap_cluster
 from wraft.node._member.network import (
     IntroducerTransport,
@@ -195,7 +195,8 @@ class Member(Generic[S_co]):
 
             def keep_corrupt(corrupt: CorruptState) -> None:
                 if directory is not None:
-                    directory.keep_corrupt(self._state, corrupt)
+                    cluster, state = self.node.status().cluster, self.state_reference
+                    directory.keep_corrupt(BackupFile.create(cluster, state, corrupt.backup))
 
             is_stored = storage is not None
             storage = MemoryStorage() if storage is None else storage

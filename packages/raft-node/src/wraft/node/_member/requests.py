@@ -37,8 +37,9 @@ from wraft.core import (
     Stopped,
     Transport,
 )
+from wraft.core.errors import StateFailed
 from wraft.core.unstable import Count, describe_fault_tolerance, printable
-from wraft.node._data_directory import journal_bytes
+from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
 from wraft.node._member.network import IntroducerTransport, for_operator, probe_addresses
 from wraft.node._service.rights import Caller, Guard, Rights, session_name
@@ -159,16 +160,10 @@ class GetState(Request[bytes], frozen=True):
     async def run(self, member: AnyMember, _caller: Caller) -> bytes:
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
             await member.node.read(lambda _: None, timeout=self.timeout)
-        return _state_json(member.node.state)
-
-
-def _state_json(state: Any) -> bytes:
-    try:
-        return msgspec.json.encode(state)
-    except (TypeError, ValueError) as error:
-        raise NodeError(
-            f"a state of {type(state).__name__} cannot be converted to JSON: {error}"
-        ) from error
+        try:
+            return member.node.admin.export_json()
+        except StateFailed as error:
+            raise NodeError(str(error)) from error
 
 
 # --- diagnosis ------------------------------------------------------------------------------------
@@ -346,17 +341,6 @@ class TakeSnapshot(Request[int], frozen=True):
         return status.log.snapshot_index
 
 
-class BackupFile(msgspec.Struct, frozen=True):
-    """The content of a backup file."""
-
-    cluster: str
-    created: str
-    """The member's time, like "2026-12-28 01:30:00 UTC"."""
-    state: str
-    """The class of the state, "module:Class"."""
-    data: bytes
-
-
 class TakeBackup(Request[BackupFile], frozen=True):
     """Calls `Admin.backup`. The result contains all data, including the records of tokens."""
 
@@ -365,11 +349,10 @@ class TakeBackup(Request[BackupFile], frozen=True):
     timeout: Seconds
 
     async def run(self, member: AnyMember, caller: Caller) -> BackupFile:
-        created = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime())
         data = await member.node.admin.backup(timeout=self.timeout)
         fields = {"event": "BackupTaken", "by": caller.by}
         _log.info("took a backup for %s", printable(caller.by), extra={"fields": fields})
-        return BackupFile(member.node.status().cluster, created, member.state_reference, data)
+        return BackupFile.create(member.node.status().cluster, member.state_reference, data)
 
 
 # --- tokens ---------------------------------------------------------------------------------------

@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec import Struct
 
 from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
-from wraft.core.errors import StorageFull, StorageInUse
+from wraft.core.errors import StateFailed, StorageFull, StorageInUse
 from wraft.core.unstable import CLOSED
 from wraft.storage.localstorage import lock_member
 from wraft.transport.common import Kind, new_key
@@ -281,6 +281,10 @@ class NewLink:
             )
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
+        try:  # The new link starts from a snapshot, and the old one cannot be reopened.
+            await admin.backup(timeout=_TIMEOUT)
+        except StateFailed as error:
+            raise OperationRefused("the app has a bug that prevents copying the data") from error
         key = new_key(self._store.durability, self._kind)
         if not self._note(next_key=key, closed_as=node.node_id):
             raise StorageFull("this browser has no space")

@@ -139,6 +139,14 @@ _ONLY_BORROWED: Final = (
     "Nobody who has this {noun} is here, and this device has not stored it yet. If they do not "
     "come back, save it and open the file under “Your {noun}s”."
 )
+_TELL_AUTHOR: Final = "Tell whoever made the app: the browser's console has the details."
+_UNSTORABLE: Final = (
+    "A bug in the app has put an invalid value into this {noun}. Your changes are still saved, but "
+    f"until it is fixed, you cannot make a new link or open a saved copy. {_TELL_AUTHOR}"
+)
+_UNDONE: Final = (
+    f"This page changed something without saving it, so that has been undone. {_TELL_AUTHOR}"
+)
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
     "forked": (
@@ -219,6 +227,10 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
         text = "A removed device still has the link, so it can join again."
         buttons = {"offered-new-link": "Make a new link…", "decline-link": "Keep this link"}
         yield Banner("link-offer", text, buttons)
+    if facts.status.state.unstorable:
+        yield Banner("unstorable", _UNSTORABLE.format(noun=facts.noun))
+    if facts.status.state.undone_change:
+        yield Banner("undone-change", _UNDONE)
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
         yield Banner("storage-warning", text)
 
@@ -274,7 +286,7 @@ def _mismatch_notice(status: Status) -> str:
     if comparison.replay_differs:
         return (
             "This page reads the saved changes differently than last time. None of them is lost. "
-            "Tell whoever made the app: the browser's console has the details."
+            f"{_TELL_AUTHOR}"
         )
     if comparison.mismatch is None:
         return ""
@@ -286,8 +298,8 @@ def _mismatch_notice(status: Status) -> str:
         now = "This device has kept its data."
     return (
         f"The same changes have given different data on different devices. {now} For the app's "
-        f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "
-        "is not deterministic, or other code changes the State. Reload the page to dismiss this."
+        f"developer: the states came to differ at {comparison.mismatch.entries}. A command is "
+        "probably not deterministic. Reload the page to dismiss this."
     )
 
 

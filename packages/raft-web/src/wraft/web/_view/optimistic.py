@@ -14,9 +14,9 @@ from wraft.core.unstable import (
     Contents,
     Guess,
     NotOptimistic,
-    Timeline,
     Timer,
     apply_function,
+    copy_of,
     types_of_apply,
 )
 from wraft.web.app import Change
@@ -30,17 +30,15 @@ class OptimisticState:
         self._not_optimistic: set[Change] = set()
 
     def of(
-        self, base: Contents, changes: Iterable[Change], guess: Callable[..., Guess]
-    ) -> Contents:
-        """Return a copy with these changes, or `base` itself if none can be shown."""
-        state, old, metadata = base
+        self, copy: Callable[[], Contents], changes: Iterable[Change], guess: Callable[..., Guess]
+    ) -> Contents | None:
+        """Return the result of `copy` with these changes, or None if none can be shown."""
         pending = [change for change in changes if change.error is None]
         self._failed.intersection_update(pending)
         self._not_optimistic.intersection_update(pending)
         while shown := self._shown(pending):
-            copy = deepcopy(state) if hasattr(state, "snapshot") else _copy(state, type(state))
-            timeline = Timeline(old.cluster, old.now, old.next_timer, dict(old.timers))
-            apply = apply_function(copy)
+            state, timeline, _ = contents = copy()
+            apply = apply_function(state)
             # Round-trip the command as the log would: the state may keep an argument, and an
             # int may have been passed for a float.
             kind = GenericAlias(list, types_of_apply(state)[0])
@@ -55,8 +53,8 @@ class OptimisticState:
                     (self._not_optimistic if is_hidden else self._failed).add(change)
                     break  # It may have changed the copy: start again.
             else:
-                return Contents(copy, timeline, metadata)
-        return base
+                return contents
+        return None
 
     def _shown(self, pending: list[Change]) -> list[Change]:
         # What follows a hidden outcome may depend on it, so any guess could be wrong.
@@ -64,8 +62,12 @@ class OptimisticState:
         return [change for change in before if change not in self._failed]
 
 
+def copy_contents(contents: Contents) -> Contents:
+    """Return a copy that can be modified."""
+    return contents._replace(state=copy_of(contents.state), timeline=contents.timeline.copy())
+
+
 def _copy(value: Any, kind: Any) -> Any:
-    """Msgspec copies many times faster than `deepcopy`; see `make bench-list`."""
     with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
         data = encode(value)
         return msgspec.msgpack.decode(data, type=kind)  # noqa: TID251  (our own data)

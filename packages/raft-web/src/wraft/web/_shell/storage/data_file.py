@@ -3,9 +3,9 @@
     {"app": "todo", "state_version": 2, "state": {"todos": {...}, "name": "Shopping"}}
 
 `state` has the fields of the State. If JSON cannot hold them exactly, or the State makes its own
-snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
-key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other file
-opens as a devices-only cluster, so that opening it never uploads private data.
+snapshots, the file is opened from `snapshot` instead: the State's bytes in Base64. It never has the
+cluster key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other
+file opens as a devices-only cluster, so that opening it never uploads private data.
 `now`, `next_timer` and `timers` are those of the `Timeline`, and `people` has names and owners.
 """
 
@@ -25,6 +25,7 @@ from wraft.core.unstable import (
     StateDecoder,
     Timeline,
     Timer,
+    export_json,
     stored_version,
 )
 from wraft.transport.common import JsonDecoder, Kind
@@ -64,16 +65,22 @@ def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     elif fields := _exact_json(state):
         file = _File(*head, state=msgspec.Raw(fields))
     else:
-        file = _File(*head, snapshot=msgspec.msgpack.encode(state))
+        file = _File(*head, msgspec.Raw(export_json(state)), _exact_msgpack(state))
     return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"
 
 
 def _exact_json(state: Any) -> bytes | None:
     """JSON has no infinite numbers, for example, and no tuples as keys."""
-    with suppress(TypeError, msgspec.MsgspecError):
+    with suppress(TypeError, ValueError, msgspec.MsgspecError):
         fields = msgspec.json.encode(state)
         if JsonDecoder(type(state)).decode(fields) == state:
             return fields
+    return None
+
+
+def _exact_msgpack(state: Any) -> bytes | None:
+    with suppress(TypeError, ValueError, OverflowError):  # A value may break its annotation.
+        return msgspec.msgpack.encode(state)
     return None
 
 
