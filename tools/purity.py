@@ -16,7 +16,7 @@ PURE = frozenset(
     {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
-    | {"contextlib"}
+    | {"contextlib", "contextvars", "decimal", "reprlib"}
     | {"typing_extensions"}  # for type checkers, which treat it as standard library
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
@@ -33,7 +33,6 @@ IMPURE = (
     "_determinism.__init__",
     "_determinism.constants",
     "_determinism.set_order",
-    "_determinism.values",
     "_determinism.watch",
     "__init__",
 )
@@ -45,7 +44,9 @@ WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 WITH_IMPORTS = ("_state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
-WITH_INTROSPECTION = ("_state_machine.copying", "_state_machine.unstorable")
+WITH_INTROSPECTION = tuple(
+    f"_state_machine.{name}" for name in ("copying", "isolation", "unstorable", "values")
+)
 """Pure modules that may inspect a State's objects, and name the types of its values."""
 
 WITH_SECRETS = ("_state_machine.commands",)
@@ -83,7 +84,7 @@ def _may_import(module: str, name: str) -> bool:
             return not any(f"{name}.".startswith(f"wraft.core.{other}.") for other in IMPURE)
         case ["random", attribute]:
             return attribute == "Random"
-        case ["datetime" | "decimal" | "gc" | "sys" | "uuid", *_] if module in WITH_INTROSPECTION:
+        case ["datetime" | "gc" | "sys" | "uuid", *_] if module in WITH_INTROSPECTION:
             return True
         case ["ast" | "importlib" | "pathlib" | "sys", *_]:
             return module in WITH_IMPORTS

@@ -72,7 +72,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a snapshot is made from the State that the program holds",
         "test_a_change_outside_a_command_reaches_nobody",
         "core/_state_machine/mirror.py",
-        "return deepcopy(state)",
+        "return deepcopy(state) if isinstance(state, SnapshotState) else copy_of(state)",
         "return state",
     ),
     Mutant(

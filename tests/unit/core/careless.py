@@ -3,6 +3,7 @@
 from collections import deque
 from collections.abc import Callable
 from fractions import Fraction
+from functools import cache
 from typing import Any, ClassVar
 
 from msgspec import Struct
@@ -52,9 +53,17 @@ class Careless(Struct):
 
     @command
     def share(self, context: Context, source: str) -> None:
-        self.items.append(
-            Item(source, _defaults() if source == "global" else self.STAPLES["kitchen"])
-        )
+        lists: dict[str, Any] = {
+            "global": _defaults,
+            "class": lambda: self.STAPLES["kitchen"],
+            "cache": _cached,
+        }
+        self.items.append(Item(source, lists[source]()))
+
+
+@cache
+def _cached() -> list[str]:
+    return ["salt"]
 
 
 def _defaults() -> list[str]:

@@ -28,7 +28,7 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.test_context import Large
 from wraft.core import Context, Refused, command
-from wraft.core.errors import InvalidState, NondeterminismError
+from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError
 from wraft.core.unstable import check_migrate
 from wraft.testing import Replica, check_state
 
@@ -236,7 +236,7 @@ def test_nondeterminism_is_reported_by_its_line(names: str, error: str) -> None:
         ("default", "runs on import and uses random numbers"),
         ("pair", "depends on the order of a set"),
         ("remember", "the class variable Game.played has changed"),
-        ("attribute", "Game.turn is not a field"),
+        ("share", "Game.others is stored in two places"),
         ("wrong_type", "breaks its annotation, so it cannot be stored: Expected `int`"),
         ("wrong_type", "$.points"),
         ("no_data", "a value in Game.order breaks its annotation"),
@@ -249,13 +249,11 @@ def test_nondeterminism_is_reported_by_its_field(name: str, error: str) -> None:
     assert error in error_of(name)
 
 
-def test_two_fields_with_one_list_are_found_when_it_changes() -> None:
-    game = Replica(Game())
-    game.propose(Game.share())
-    with pytest.raises(
-        NondeterminismError, match=r"Game.others is \['me'\], but \[\] on a member that"
-    ):
-        game.propose(Game.sit())
+def test_a_command_that_creates_an_attribute_fails_even_without_checks() -> None:
+    game = Replica(Game(), check_seconds=None)
+    with pytest.raises(CommandFailed, match=r"Game.turn is not a field"):
+        game.propose(Game.attribute())
+    assert vars(game.state) == vars(Game())
 
 
 def test_a_change_outside_a_command_is_found() -> None:
@@ -459,8 +457,9 @@ def test_other_threads_and_profilers_are_left_alone() -> None:
 def test_without_time_left_only_the_first_command_of_a_type_is_checked() -> None:
     game = Replica(Game(), check_seconds=0)
     game.propose(Game.sit())
-    game.propose(Game.share())
+    game.state.others = game.state.order
     game.propose(Game.sit())
+    game.state.others = []
     with pytest.raises(NondeterminismError):
         game.propose(Game.clock())
 

@@ -136,7 +136,7 @@ async def test_a_queued_command_keeps_its_arguments() -> None:
         assert item.command.tags == ["fresh"]
 
 
-@pytest.mark.parametrize("source", ["global", "class"])
+@pytest.mark.parametrize("source", ["global", "class", "cache"])
 async def test_a_state_gets_its_own_copy_of_a_global(source: str) -> None:
     async with alone(Careless()) as node:
         await node.propose_many([Careless.share(source), Careless.tag("sea"), Careless.add("")])
@@ -245,7 +245,15 @@ CLEAN = """for one in data["list_0"].values():
 
 @pytest.mark.parametrize(
     "slip",
-    ["None", "[1]", "2**70", "__import__('fractions').Fraction(1)", "object()", "{}.keys()"],
+    [
+        "None",
+        "[1]",
+        "2**70",
+        "__import__('fractions').Fraction(1)",
+        "object()",
+        "{}.keys()",
+        "(a := [], a.append(a))[0]",
+    ],
 )
 @pytest.mark.parametrize("unrelated", [0, 2])
 async def test_a_correcting_release_heals_a_wrong_value(
@@ -273,12 +281,13 @@ async def test_a_correcting_release_heals_a_wrong_value(
 
 
 async def test_a_value_that_no_release_can_convert_names_the_way_out(tmp_path: Path) -> None:
-    cycle = Code(case="strip() if text else (a := [], a.append(a))[0]  # ")
+    lookup = "__import__('sys')._getframe(1).f_locals['self']"
+    deleting = Code(case=f"strip() if text else delattr({lookup}.list_0[1], 'year') or ''  # ")
     devices = Devices()
     with builds_in(tmp_path) as builds:
-        app = builds.build(cycle)
+        app = builds.build(deleting)
         async with devices.open("ann", app) as ann:
-            await enter(ann, app.save(""))
-            assert len(ann.contents.state.list_0) == 1
-        async with devices.open("ann", builds.build(cycle, Code(fault=CLEAN))) as ann:
+            for text in "Tea", "":
+                await enter(ann, app.save(text))
+        async with devices.open("ann", builds.build(deleting, Code(fault=CLEAN))) as ann:
             assert "wraft web release --amend" in str(ann.status().state.error)

@@ -378,3 +378,35 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
         for node in nodes.values():
             assert await titles(node) == (["Typo", "Hotel"] if goes_back else ["Wrong"])
             assert node.status().log.compaction_error is None
+
+
+async def test_the_version_is_not_raised_while_a_replay_differs() -> None:
+    site = Site()
+    await site.write()
+    async with site.run(ExtendedAndShouting()) as ann:
+        await mismatch(ann)
+        await asyncio.sleep(RECORDED)
+    async with site.run(Expenses()) as ann:
+        assert await titles(ann) == ["Typo", "Hotel"]
+
+
+async def test_members_that_tried_a_newer_program_do_not_overrule_the_last_old_one() -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann, AsyncExitStack() as others:
+        for name in "ben", "cem":
+            async with site.run(Expenses(), name):
+                await asyncio.sleep(RECORDED)
+        await ann.propose(Expenses.save("First", 2026))
+        site.log = (await site.stored()).entries
+        for name in "ben", "cem":
+            async with site.run(Expenses(), name):
+                await asyncio.sleep(RECORDED)
+        for name in "ben", "cem":
+            await others.enter_async_context(site.run(ExtendedAndShouting(), name))
+        await ann.propose(Expenses.save("Hotel", 2026))
+        await asyncio.sleep(RECORDED)
+        ann.admin.take_snapshot()
+        await ann.__aexit__(None, None, None)
+        last = await others.enter_async_context(site.run(ExtendedAndShouting()))
+        await asyncio.sleep(10 * RECORDED)
+        assert await titles(last) == ["First", "Hotel"]

@@ -103,7 +103,7 @@ async def test_failed_commands_raise_command_failed() -> None:
     async with summing() as node:
         with pytest.raises(CommandFailed, match="ValueError: 10 is too much"):
             await node.propose(10)
-        with pytest.raises(OutcomeUnknown, match="was applied, but its result does not match"):
+        with pytest.raises(OutcomeUnknown, match="applied, but its result does not match"):
             await node.propose(5)
         with pytest.raises(TypeError, match="str is not a command of "):
             await node.propose("three")  # type: ignore[call-overload]

@@ -162,7 +162,7 @@ def test_a_subclass_with_more_fields_is_not_saved() -> None:
     shop = state(item=(Old, Old()))
     serializer = serializer_of(shop)
     shop.item = Larger()
-    with pytest.raises(DecodeError, match=r"Old has no field `size`.*not of the class"):
+    with pytest.raises(ValueError, match=r"item is a Larger, but a Old after a snapshot"):
         serializer.save()
 
 
@@ -182,7 +182,7 @@ class Notes(Struct):
 
 def test_a_command_that_no_member_could_read_is_not_proposed() -> None:
     machine = StateMachine(Notes())
-    with pytest.raises(TypeError, match="has no field `size`"):
+    with pytest.raises(TypeError, match="is a Larger, but a Old when it arrives"):
         machine.encode_command(Larger())
     with pytest.raises(UnsupportedVersion, match="has no field `size`"):
         machine.decode_command(msgspec.msgpack.encode(Larger()))

@@ -7,13 +7,14 @@ import pytest
 from msgspec import Struct
 
 from wraft.core import Context
+from wraft.core._state_machine.failures import MAX_ERROR_CHARACTERS
 from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
     Outcome,
     SessionCommands,
     encode_session_commands,
 )
-from wraft.core._state_machine.state_machine import MAX_ERROR_CHARACTERS, StateMachine
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.decoding import MAX_NESTING
 from wraft.core._wire.messages import APPLIED, FAILED
 from wraft.core.errors import (

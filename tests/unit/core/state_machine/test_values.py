@@ -2,14 +2,14 @@
 
 import decimal
 from collections import OrderedDict, abc
-from contextlib import suppress
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, is_dataclass
 from datetime import UTC, datetime, time, timedelta, timezone
 from decimal import Decimal
 from enum import Enum, EnumType, IntEnum, StrEnum
 from itertools import repeat
 from types import UnionType
-from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, ClassVar, Literal, Union, get_args, get_origin, get_type_hints
 
 import pytest
 from hypothesis import example, given
@@ -17,7 +17,8 @@ from hypothesis import strategies as st
 from msgspec import Struct
 
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
-from wraft.core import Context, command
+from tests.unit.core.test_node_replay import Site
+from wraft.core import Context, Refused, command
 from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.testing import Replica
 
@@ -44,8 +45,8 @@ def class_of(annotation: Any) -> Any:
 
 def arrives_as(value: Any, target: Any, in_state: bool) -> Any:
     """Return ``target`` if converting the value to it is harmless, and its own class otherwise."""
-    cls = type(value)
-    if target is float and cls is int and float(value) == value:
+    cls, is_int_enum = type(value), isinstance(value, IntEnum) and not in_state
+    if target is float and (cls is int or is_int_enum) and float(value) == value:
         return float
     if in_state:
         return cls
@@ -72,7 +73,8 @@ def describe(value: Any, annotation: Any, seen: dict[int, int] | None = None) ->
     """
     in_state = seen is not None
     if get_origin(annotation) in (Union, UnionType):
-        arms = sorted(get_args(annotation), key=lambda arm: class_of(arm) is not type(value))
+        own = int if isinstance(value, IntEnum) and int in get_args(annotation) else type(value)
+        arms = sorted(get_args(annotation), key=lambda arm: class_of(arm) is not own)
         fitting = (a for a in arms if arrives_as(value, class_of(a), in_state) is class_of(a))
         annotation = next(fitting, arms[0])
     cls = arrives_as(value, class_of(annotation), in_state)
@@ -202,7 +204,11 @@ def in_snapshot(case: Case) -> tuple[Any, Any]:
 
     cls = shape.define(Union[case.kind.annotation, None], store=command(store))  # noqa: UP007
     replica, restarted = replica_of(cls), replica_of(cls)
-    replica.propose(cls.store())
+    try:
+        replica.propose(cls.store())
+    except CommandFailed as error:
+        assert describe(replica.state, cls, {}) == describe(restarted.state, cls, {})
+        raise Rejected from error
     stored = describe(replica.state, cls, {})
     try:
         data = replica.machine.snapshot()
@@ -248,11 +254,85 @@ class Account(Struct):
         self.share = (amount / 2).quantize(Decimal("0.01"))
 
 
-def test_the_callers_decimal_context_does_not_change_what_a_command_stores() -> None:
-    shares = set()
-    for rounding in (decimal.ROUND_HALF_EVEN, decimal.ROUND_HALF_UP):
-        account = Replica(Account(), check_seconds=None)
-        with decimal.localcontext(rounding=rounding):
-            account.propose(Account.halve(Decimal("0.25")))
-        shares.add(account.state.share)
-    assert shares == {Decimal("0.12")}
+class HalfUp(Account):
+    decimal_context: ClassVar = decimal.Context(rounding=decimal.ROUND_HALF_UP)
+
+    @command
+    def meddle(self, context: Context) -> None:
+        decimal.getcontext().rounding = decimal.ROUND_DOWN
+
+
+def test_commands_use_the_decimal_context_of_their_state() -> None:
+    account = Replica(HalfUp(), check_seconds=None)
+    with decimal.localcontext(rounding=decimal.ROUND_FLOOR):
+        account.propose(HalfUp.meddle())
+        account.propose(HalfUp.halve(Decimal("0.25")))
+        assert decimal.getcontext().rounding == decimal.ROUND_FLOOR
+    assert account.state.share == Decimal("0.13")
+
+
+def test_an_author_whose_decimal_settings_would_be_ignored_is_told() -> None:
+    account = Replica(Account(), check_seconds=None)
+    with decimal.localcontext(rounding=decimal.ROUND_HALF_UP):
+        for attempt in (
+            lambda: Replica(Account()),
+            lambda: account.propose(Account.halve(Decimal(1))),
+        ):
+            with pytest.raises(InvalidState, match=r"decimal_context: .*decimal.ROUND_HALF_UP"):
+                attempt()
+
+
+@pytest.mark.anyio
+async def test_a_member_does_not_inherit_the_context_of_the_task_that_wakes_it() -> None:
+    site = Site()
+    async with site.run(Account()) as ann:
+        with decimal.localcontext(rounding=decimal.ROUND_HALF_UP):
+            ben = await (stack := AsyncExitStack()).enter_async_context(site.run(HalfEven(), "ben"))
+            half = await ben.read(lambda _: round(Decimal("0.125"), 2))
+        async with stack:
+            await ann.propose(Account.halve(Decimal("0.25")))
+            assert await ben.read(lambda account: account.share) == half == Decimal("0.12")
+
+
+class HalfEven(Account):
+    app_name: ClassVar[str] = "Account"
+    decimal_context: ClassVar = decimal.Context()
+
+
+class SoldOut(Refused):
+    def __init__(self, seat: str, price: Decimal, *, unannotated: Any = None) -> None:
+        super().__init__(f"{seat} is sold.")
+        self.seat, self.price, self.unannotated = seat, price, unannotated
+
+
+class Reserved(SoldOut):
+    def __str__(self) -> str:
+        return f"It costs {self.unannotated}."
+
+
+class Theatre(Struct):
+    @command
+    def buy(self, context: Context, *, is_reserved: bool) -> None:
+        raise (Reserved if is_reserved else SoldOut)("A", Decimal("9.50"), unannotated=Decimal(1))
+
+
+@pytest.mark.parametrize("kind, message", [(SoldOut, "A is sold."), (Reserved, "It costs 1.")])
+def test_the_proposer_gets_the_same_kind_of_refusal(kind: type[SoldOut], message: str) -> None:
+    with pytest.raises(kind) as raised:
+        Replica(Theatre()).propose(Theatre.buy(is_reserved=kind is Reserved))
+    error = raised.value
+    assert (str(error), error.seat, error.price) == (message, "A", Decimal("9.50"))
+    assert not hasattr(error, "unannotated"), "it would have arrived as a string"
+
+
+def test_a_decorator_above_a_command_is_explained() -> None:
+    def logged(method: Any) -> Any:
+        return lambda *arguments: method(*arguments)  # noqa: PLW0108 - the slip
+
+    class Logged(Theatre):
+        @logged
+        @command
+        def sell(self, context: Context) -> None: ...
+
+    with pytest.raises(InvalidState, match=r"Logged.sell has a decorator above @command"):
+        Replica(Logged())

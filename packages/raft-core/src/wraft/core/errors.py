@@ -78,8 +78,10 @@ class CommandFailed(RaftError):
 class Refused(CommandFailed):
     """Raised by a command to say no: ``raise Refused("This slot is taken.")``.
 
-    The proposer receives a ``Refused`` with the same message. This is a normal outcome and is not
-    logged. Any changes that the command made to the state or its timers are rolled back.
+    The proposer receives an exception of the same class, with the same message. This is a normal
+    outcome and is not logged. Any changes that the command made to the state or its timers are
+    rolled back. The attributes of a subclass arrive if they are small, and either plain data or
+    annotated, in the class or in ``__init__``.
     """
 
 
@@ -88,17 +90,6 @@ class QuotaExceeded(CommandFailed):
 
     Commands that do not make the state larger still work: see ``docs/how_to/quota.md``.
     """
-
-
-def command_failure(message: bytes) -> RaftError:
-    """Return the error of a failed command. Members store and send only its message."""
-    text = message.decode(errors="backslashreplace")
-    if text.startswith(("applied, but ", "a repeated command ")):  # No exception has such a name.
-        return OutcomeUnknown(text)
-    name, _, rest = text.partition(": ")
-    if name == Refused.__name__:
-        return Refused(rest)
-    return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
 
 
 class OperationRefused(RaftError):

@@ -16,6 +16,7 @@ from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.commands import Guess, NotOptimistic, commands_of
+from wraft.core._state_machine.failures import command_failure
 from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core._state_machine.stored import (
     CommandDecoder,
@@ -64,7 +65,6 @@ if TYPE_CHECKING:
     from wraft.core._consensus.membership.other_clusters import are_separate
     from wraft.core._consensus.quorum import is_quorum
     from wraft.core._determinism import check_migrate
-    from wraft.core._determinism.values import difference
     from wraft.core._keeper import (
         MAX_FETCH_BYTES,
         Keeper,
@@ -93,6 +93,7 @@ if TYPE_CHECKING:
     )
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
     from wraft.core._state_machine.unstorable import export_json
+    from wraft.core._state_machine.values import difference
     from wraft.core._wire.codec import (
         decode_any_message,
         decode_header,
@@ -105,7 +106,6 @@ else:
         "_consensus.membership.other_clusters": ["are_separate"],
         "_consensus.quorum": ["is_quorum"],
         "_determinism": ["check_migrate"],
-        "_determinism.values": ["difference"],
         "_keeper": [
             "Keeper",
             "KeeperReply",
@@ -134,6 +134,7 @@ else:
         ],
         "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
         "_state_machine.unstorable": ["export_json"],
+        "_state_machine.values": ["difference"],
         "_wire.codec": [
             "decode_any_message",
             "decode_header",

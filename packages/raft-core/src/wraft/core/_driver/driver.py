@@ -233,6 +233,7 @@ class Driver:
             clock=clock,
             on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
         )
+        self._offer_version()
         self._timers = TimerQueue(
             {
                 proposals: proposals.due,
@@ -758,6 +759,7 @@ class Driver:
             self._take_snapshot(is_repaired=True)
         if self.error is None and raft.wants_snapshot:
             self._take_snapshot()
+        self._offer_version()
         self.quota.check()
         if out.replies:
             self._inbox += self.operations.on_replies(out.replies, self.clock())
@@ -769,6 +771,16 @@ class Driver:
             self._fail_stuck_proposals(self._machine.error)
         if raft.removed:
             self._halt_removed()
+
+    def _offer_version(self) -> None:
+        """Set the state version that this member announces."""
+        raft, version = self.raft, self._machine.supported_version
+        if not self.corruption.may_raise_version:
+            version = min(version, raft.configuration.state_version)
+        if version != raft.versions.own:
+            raft.versions.own = version
+            raft.reconsider_members()
+            self._inbox.append(PeersChanged(raft.connected))  # for a step that announces it
 
     def _update_needed_peers(self) -> None:
         if self._on_needed_peers is not None:

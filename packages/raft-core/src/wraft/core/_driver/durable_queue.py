@@ -38,6 +38,7 @@ from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.proposals import max_batch_bytes, require_proposable
 from wraft.core._driver.timer_queue import Timed
+from wraft.core._state_machine.failures import command_failure
 from wraft.core._state_machine.sessions import (
     COMMAND_OVERHEAD,
     Outcome,
@@ -56,7 +57,6 @@ from wraft.core.errors import (
     RaftError,
     StorageFailed,
     UnsupportedVersion,
-    command_failure,
 )
 from wraft.core.interfaces import QueueStorage
 

@@ -6,11 +6,12 @@ holds ``{"type": "play", "card": 7}``, just as for a State that defines its own 
 
 from __future__ import annotations
 
+import decimal
 import inspect
 from collections.abc import Awaitable, Callable, Mapping
-from copy import deepcopy
 from functools import cached_property, partial, update_wrapper
 from secrets import randbelow
+from types import NoneType
 from typing import (
     TYPE_CHECKING,
     Any,
@@ -31,6 +32,8 @@ import msgspec
 from msgspec.structs import asdict, astuple
 
 from wraft.core._context import Context
+from wraft.core._state_machine.copying import copy_of
+from wraft.core._state_machine.values import find_difference, is_exact_number, is_hashable
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState, Refused
 
@@ -49,6 +52,10 @@ _FORWARD_REFERENCES: dict[str, Any] = (
 
 NEW_ID: Final = cast("str", type("NEW_ID", (), {})())
 """The default of a parameter that gets a unique id each time its command is created."""
+
+
+_UNBOUND: Final[set[tuple[str, str]]] = set()
+"""The module and name of each command that has not become an attribute of its class."""
 
 
 class Call(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
@@ -99,7 +106,10 @@ class CommandMethod(Generic[P, R]):
         self.function: Callable[..., R] = function
         self.name = function.__name__
         self.timer_only = timer_only
+        self.decimal_context = decimal.getcontext()
+        """That of the import, which the member's thread may not see."""
         self._optimistic = optimistic
+        _UNBOUND.add((function.__module__, function.__qualname__))
         self._title = function.__qualname__.rpartition("<locals>.")[2]
         self._owner: type | None = None
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
@@ -130,6 +140,7 @@ class CommandMethod(Generic[P, R]):
 
     def __set_name__(self, owner: type, name: str) -> None:
         self._owner = owner
+        _UNBOUND.discard((self.function.__module__, self.function.__qualname__))
 
     @overload
     def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
@@ -204,8 +215,8 @@ class CommandMethod(Generic[P, R]):
             default = parameter.default
             if default is parameter.empty or default is NEW_ID:  # Decoding must not invent an id.
                 fields.append((name, self._hints[name]))
-            elif default.__hash__ is None and default not in ([], {}, set()):
-                copy = msgspec.field(default_factory=partial(deepcopy, default))
+            elif not is_hashable(default) and not _is_empty(default):
+                copy = msgspec.field(default_factory=partial(copy_of, default))
                 fields.append((name, self._hints[name], copy))
             else:
                 fields.append((name, self._hints[name], default))
@@ -228,6 +239,11 @@ class CommandMethod(Generic[P, R]):
             forbid_unknown_fields=True,
         )
         return made  # type: ignore[no-any-return]  # made at run time
+
+    @cached_property
+    def parameter_types(self) -> dict[str, Any]:
+        """The annotation of each parameter."""
+        return {name: self._hints[name] for name in self._names}
 
     @cached_property
     def result_type(self) -> Any:
@@ -337,9 +353,17 @@ def command(method: Any = None, /, **options: Any) -> Any:
     return CommandMethod(method, **options)
 
 
+def _is_empty(value: object) -> bool:
+    return type(value) in (list, dict, set) and not value
+
+
 def _is_same(value: object, default: object) -> bool:
-    kinds = type(value), type(default)
-    return (kinds[0] is kinds[1] or kinds == (int, float)) and value == default
+    if value is default and type(value) in (str, int, float, bool, bytes, NoneType):
+        return True
+    if type(value) in (str, int, bool) or type(value) is not type(default):
+        kinds = type(value), type(default)
+        return (kinds[0] is kinds[1] or is_exact_number(*kinds)) and value == default
+    return repr(value) == repr(default) and not find_difference(value, default, "")
 
 
 def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
@@ -354,6 +378,10 @@ def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
                 if value.name != name:
                     raise InvalidState(f"{base.__name__}.{name} is an alias of {value.name}")
                 found[name] = value
+            elif callable(value) and (base.__module__, f"{base.__qualname__}.{name}") in _UNBOUND:
+                raise InvalidState(
+                    f"{base.__name__}.{name} has a decorator above @command: put @command first"
+                )
             elif name in found:
                 raise InvalidState(f"{base.__name__}.{name} hides a command: add @command")
     # Python treats a method with the same name as a field as that field's default.

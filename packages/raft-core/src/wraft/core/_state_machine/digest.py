@@ -7,6 +7,7 @@ ignores it, because commands and views can see it and snapshots preserve it.
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from functools import cache
 from hashlib import sha256
@@ -27,6 +28,7 @@ DIGEST_BYTES: Final = 16
 _encode = msgspec.msgpack.Encoder(order="deterministic").encode
 _EXACT: Final = frozenset({str, int, bool, bytes, type(None)})
 """Equal values of these types have equal bytes."""
+_ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError)
 _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
 _MAX_PATH: Final = 8
@@ -94,7 +96,11 @@ def digest_of(
         columns[f"compared() {fields_layout}"] = [state.compared()]
     elif is_compared(state):
         columns.update(_columns([state], _type_info(kind)))
-    encoded = {name: _encode(_each(items)) for name, items in columns.items()}
+    encoded = {}
+    for name, items in columns.items():
+        # One value that cannot be stored must not turn off the comparison of all other fields.
+        with suppress(*(() if isinstance(state, ComparedState) else _ENCODE_ERRORS)):
+            encoded[name] = _encode(_each(items))
     parts = {name: _hash(data) for name, data in encoded.items()}
     layout = _hash(_encode([fields_layout, commands_layout]))
     size = sum(map(len, encoded.values()))

@@ -17,6 +17,8 @@ from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 import msgspec
 from msgspec import ValidationError, inspect
 
+from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.isolation import isolated
 from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder
 
 T = TypeVar("T")
@@ -37,11 +39,16 @@ class SchemaMismatch(ValidationError):
 
 
 class CommandDecoder(MsgpackDecoder[T], Generic[T]):
-    """``decode_all`` rejects unknown fields. Missing ones get their defaults, as in a call."""
+    """``decode_all`` rejects unknown fields. Missing ones get their defaults, as in a call.
 
-    def __init__(self, kind: Any) -> None:
+    :param state: the State's class, in whose context any ``__post_init__`` runs
+    """
+
+    def __init__(self, kind: Any, state: type = object) -> None:
         super().__init__(kind)
         self._type = inspect.type_info(kind)
+        if any(hasattr(getattr(one, "cls", None), "__post_init__") for one in types_in(kind)):
+            self._decode = isolated(state, self._decode)
 
     def decode_all(self, items: Collection[bytes]) -> list[T]:
         """:raises msgspec.DecodeError: an item is not a valid command, or has an unknown field"""
@@ -78,8 +85,9 @@ class StateDecoder:
         self._name = kind.__name__
         self._version = version
         self._type = inspect.type_info(kind)
-        self._decode: Callable[[bytes], Any] = MsgpackDecoder(kind).decode
-        self._migrate: Callable[[Any, int], Any] | None = getattr(kind, "migrate", None)
+        self._decode: Callable[[bytes], Any] = isolated(kind, MsgpackDecoder(kind).decode)
+        migrate = getattr(kind, "migrate", None)
+        self._migrate = None if migrate is None else isolated(kind, migrate)
 
     def decode(self, data: bytes, written_by: int = 0) -> Any:
         """Return a new state. Exceptions of ``migrate`` become a ``SchemaMismatch``.
@@ -128,13 +136,6 @@ class StateDecoder:
             only_new = not any(one.is_unknown or one.is_required for one in found)
             raise self.mismatch(_name(found), written_by, only_new=only_new)
         return stored
-
-    def require_all_fields(self, data: bytes) -> None:
-        """:raises SchemaMismatch: the encoded state does not have the fields of its type"""
-        if found := list(_differences(_decode_builtins(data), self._type)):
-            raise SchemaMismatch(
-                f"{_name(found)}: a value is not of the class that its annotation names"
-            )
 
     def mismatch(self, error: str, written_by: int, *, only_new: bool = False) -> SchemaMismatch:
         """Return the exception for this mismatch, with advice on how to fix it.

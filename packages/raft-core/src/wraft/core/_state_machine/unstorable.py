@@ -5,23 +5,22 @@ slow. Such a value therefore stays until a command or ``migrate`` removes it. Me
 holds the data, and these functions let it be exported and passed on to the next release.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
-from typing import Any, Final
+from itertools import repeat
+from typing import Any, Final, get_origin
 from uuid import UUID
 
 import msgspec
-from msgspec import inspect
+from msgspec import UNSET, inspect
 from msgspec.msgpack import encode
 
-from wraft.core._state_machine.copying import field_names
-from wraft.core._state_machine.stored import HasFields, fields_by_name
+from wraft.core._state_machine.stored import HasFields, fields_by_name, is_array
+from wraft.core._state_machine.values import ValueChanged, difference, field_names, has_fields
 from wraft.core._wire.decoding import MsgpackDecoder
 
-_NATIVE: Final = (bytes, bytearray, datetime)
-"""The types that MessagePack has besides those of JSON."""
 _ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError, AttributeError, RecursionError)
 _decode_builtins: Final = MsgpackDecoder(Any).decode
 
@@ -41,6 +40,7 @@ _COLLECTIONS: Final[dict[type, Any]] = {
     inspect.SetType: set,
     inspect.FrozenSetType: frozenset,
     inspect.VarTupleType: tuple,
+    inspect.TupleType: tuple,
 }
 
 
@@ -63,7 +63,7 @@ def export_json(state: Any) -> bytes:
     with suppress(*_ENCODE_ERRORS):
         return msgspec.json.encode(state)
     field_names(type(state))
-    return msgspec.json.encode(_readable(to_stored(state)))
+    return msgspec.json.encode(_readable(to_stored(state, inspect.type_info(type(state)))))
 
 
 def _readable(value: Any) -> Any:
@@ -79,48 +79,103 @@ def _text(value: object) -> str:
     return str(value).encode(errors="replace").decode()
 
 
-def to_stored(state: Any) -> Any:
-    """Return a State as ``migrate`` gets it. Values that cannot be encoded stay as they are."""
-    unknown: set[type] = set()
-    msgspec.to_builtins(state, builtin_types=_NATIVE, enc_hook=lambda one: unknown.add(type(one)))
-    return _round_trip(msgspec.to_builtins(state, builtin_types=(*_NATIVE, *unknown)))
+def to_stored(value: Any, kind: inspect.Type) -> Any:
+    """Return a value as ``migrate`` gets it. Parts that break their annotation are unchanged."""
+    for one in _members(kind):
+        if isinstance(one, HasFields) and type(value) is _class_of(one):
+            return _fields_to_stored(value, one)
+        if isinstance(one, inspect.DictType) and type(value) is dict:
+            keys = (key if _is_nested(key) else to_stored(key, one.key_type) for key in value)
+            items = (to_stored(item, one.value_type) for item in value.values())
+            return dict(zip(keys, items, strict=True))
+        if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, one)) is not None:
+            return list(map(to_stored, value, kinds))
+        if type(value) is _scalar_of(one):
+            with suppress(*_ENCODE_ERRORS):
+                if not difference(value, MsgpackDecoder(type(value)).decode(encode(value)), ""):
+                    return _decode_builtins(encode(value))
+    return value
 
 
-def _round_trip(value: Any) -> Any:
-    with suppress(*_ENCODE_ERRORS, msgspec.DecodeError):
-        return _decode_builtins(encode(value))
-    if type(value) is dict:
-        return {key: _round_trip(item) for key, item in value.items()}
-    return list(map(_round_trip, value)) if type(value) in (list, tuple) else value
+def _fields_to_stored(value: Any, kind: HasFields) -> Any:
+    tag = getattr(kind, "tag", None)
+    stored = {} if tag is None else {getattr(kind, "tag_field", None): tag}
+    for field in kind.fields:
+        item = value.get(field.name, UNSET) if type(value) is dict else getattr(value, field.name)
+        if item is not UNSET:
+            stored[field.encode_name] = to_stored(item, field.type)
+    return list(stored.values()) if is_array(kind) else stored
 
 
 def from_stored(stored: Any, kind: inspect.Type) -> Any:
-    """Like decoding, but a value that does not match its type stays as it is."""
-    while isinstance(kind, inspect.Metadata):
-        kind = kind.type
-    if isinstance(kind, inspect.UnionType):
-        if type(stored) is int and inspect.IntType in map(type, kind.types):
-            return stored
-        values = (from_stored(stored, one) for one in kind.types)
-        return next((value for value in values if value is not stored), stored)
-    if isinstance(stored, dict | list | tuple):
-        return _container_from(stored, kind)
-    scalar = kind.cls if isinstance(kind, inspect.EnumType) else _SCALARS.get(type(kind), Any)
-    with suppress(*_ENCODE_ERRORS, msgspec.DecodeError):
-        return stored if scalar is Any else MsgpackDecoder(scalar).decode(encode(stored))
-    return stored
-
-
-def _container_from(stored: Any, kind: inspect.Type) -> Any:
-    if isinstance(kind, HasFields) and (values := fields_by_name(stored, kind)) is not None:
-        present = [field for field in kind.fields if field.encode_name in values]
-        return kind.cls(**{f.name: from_stored(values[f.encode_name], f.type) for f in present})
-    if isinstance(stored, dict):
-        if isinstance(kind, inspect.DictType):
-            keys, items = kind.key_type, kind.value_type
+    """The inverse of ``to_stored``. Exceptions from ``__post_init__`` propagate."""
+    members = _members(kind)
+    for one in members:
+        if isinstance(one, HasFields) and (values := _stored_fields(stored, one)) is not None:
+            return _fields_from_stored(values, one)
+        if isinstance(one, inspect.DictType) and type(stored) is dict:
+            keys, items = one.key_type, one.value_type
             return {from_stored(k, keys): from_stored(v, items) for k, v in stored.items()}
-    elif isinstance(kind, inspect.CollectionType):
-        return _COLLECTIONS[type(kind)](from_stored(one, kind.item_type) for one in stored)
-    elif isinstance(kind, inspect.TupleType) and len(stored) == len(kind.item_types):
-        return tuple(map(from_stored, stored, kind.item_types))
+        if (
+            type(stored) in _COLLECTIONS.values()
+            and (kinds := _item_types(stored, one)) is not None
+        ):
+            return _COLLECTIONS[type(one)](map(from_stored, stored, kinds))
+    if type(stored) is int and inspect.IntType in map(type, members):
+        return stored
+    for scalar in filter(None, map(_scalar_of, members)):
+        if (
+            type(stored) in (str, int, bytes)
+            or type(stored).__name__ == scalar.__name__ != "datetime"
+        ):
+            with suppress(*_ENCODE_ERRORS):
+                return MsgpackDecoder(scalar).decode(encode(stored))
     return stored
+
+
+def _stored_fields(stored: Any, kind: HasFields) -> dict[str, Any] | None:
+    if type(stored) in (dict, list, tuple):
+        return fields_by_name(stored, kind)
+    if type(stored).__name__ != _class_of(kind).__name__:
+        return None
+    # An object of an earlier release, which was inside a value that did not match its type.
+    return {f.encode_name: getattr(stored, f.name) for f in kind.fields if hasattr(stored, f.name)}
+
+
+def _fields_from_stored(stored: dict[str, Any], kind: HasFields) -> Any:
+    present = [field for field in kind.fields if field.encode_name in stored]
+    values = {field.name: from_stored(stored[field.encode_name], field.type) for field in present}
+    made = _class_of(kind)(**values)
+    for name, value in values.items() if hasattr(made, "__post_init__") else ():
+        if difference(value, getattr(made, name), ""):
+            owner = type(made).__name__
+            raise ValueChanged(
+                f"{owner}.__post_init__ changes the stored {name}: let it only validate"
+            )
+    return made
+
+
+def _members(kind: inspect.Type) -> list[inspect.Type]:
+    if isinstance(kind, inspect.Metadata):
+        return _members(kind.type)
+    if isinstance(kind, inspect.UnionType):
+        return [member for one in kind.types for member in _members(one)]
+    return [kind]
+
+
+def _class_of(kind: HasFields) -> Any:
+    return dict if isinstance(kind, inspect.TypedDictType) else get_origin(kind.cls) or kind.cls
+
+
+def _scalar_of(kind: inspect.Type) -> Any:
+    return kind.cls if isinstance(kind, inspect.EnumType) else _SCALARS.get(type(kind))
+
+
+def _is_nested(key: object) -> bool:
+    return isinstance(key, tuple | frozenset) or has_fields(type(key))
+
+
+def _item_types(items: Collection[Any], kind: inspect.Type) -> Iterable[inspect.Type] | None:
+    if isinstance(kind, inspect.TupleType) and len(items) == len(kind.item_types):
+        return kind.item_types
+    return repeat(kind.item_type) if isinstance(kind, inspect.CollectionType) else None

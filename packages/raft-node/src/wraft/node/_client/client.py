@@ -22,7 +22,7 @@ from msgspec.structs import replace
 
 from wraft.coordination.unstable import Access, Command, GetRevision, Query, with_owner
 from wraft.core import MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
-from wraft.core.unstable import FAILED, NodeThread, Outcome
+from wraft.core.unstable import FAILED, NodeThread, Outcome, command_failure
 from wraft.node._client.batches import Batches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied
 from wraft.node._service.control_socket import LocalConnector, NotRunning
@@ -583,7 +583,7 @@ def _failure(outcome: Outcome) -> errors.RaftError:
     name, _, text = outcome.data.decode(errors="backslashreplace").partition(": ")
     if name == PermissionDenied.__name__:
         return PermissionDenied(text)
-    return errors.command_failure(outcome.data)
+    return command_failure(outcome.data)
 
 
 @cache

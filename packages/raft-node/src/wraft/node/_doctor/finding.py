@@ -134,7 +134,9 @@ def check_states(status: Status) -> Finding:
         )
     if comparison.mismatch is None:
         if error:
-            return Finding("states", f"They are not compared. {error}", "Fix the State.")
+            return Finding(
+                "states", f"The members' states are not compared. {error}", "Fix the State."
+            )
         if not comparison.agreed_index:
             return Finding("states", "This member has not yet compared its state with another.")
         return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
@@ -191,7 +193,7 @@ def check_versions(report: Report) -> Finding:
         advice = "Update the program of this member."
         if status.comparison.replay_differs:
             advice = "If another member has the recorded state, it repairs this one."
-        return Finding("versions", status.state.error, advice)
+        return Finding("versions", f"{status.state.error}.", advice)
     errors = status.peers.incompatible.items()
     if text := " ".join(f"{peer}: {error}" for peer, error in errors if not is_keeper(peer)):
         return Finding("versions", text, "Update the older program.")

@@ -9,7 +9,6 @@ from typing import Any, Final, TypeAlias
 import msgspec
 
 from wraft.core import Call, Context
-from wraft.core._determinism.values import difference
 from wraft.core._state_machine.digest import digest_of
 from wraft.core._state_machine.introspection import (
     apply_function,
@@ -17,6 +16,7 @@ from wraft.core._state_machine.introspection import (
     types_of_apply,
 )
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.values import difference
 from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.core.interfaces import State
 from wraft.testing._replica import Replica

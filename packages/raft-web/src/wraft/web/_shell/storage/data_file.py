@@ -26,6 +26,7 @@ from wraft.core.unstable import (
     Timeline,
     Timer,
     export_json,
+    serializer_of,
     stored_version,
 )
 from wraft.transport.common import JsonDecoder, Kind
@@ -133,5 +134,5 @@ def _decode_state(file: _File, empty: Any) -> Any:
         return decoder.decode(file.snapshot, file.state_version)
     fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.state_version)
     state = JsonDecoder(type(empty)).decode(msgspec.json.encode(fields))
-    msgspec.msgpack.encode(state)  # JSON has larger integers than a snapshot.
+    serializer_of(state)  # JSON has larger integers than a snapshot, and time zones.
     return state

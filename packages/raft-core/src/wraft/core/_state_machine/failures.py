@@ -1,0 +1,108 @@
+"""Encodes the exception of a failed command, and recreates it for the proposer.
+
+The encoding is the exception's name and message. For a subclass of ``Refused``, a byte that UTF-8
+never uses follows, and then its ``_Details``.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any, Final, get_type_hints
+
+from msgspec import Struct
+from msgspec.msgpack import encode
+
+from wraft.core._state_machine.values import find_difference, is_exact_number
+from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core.errors import CommandFailed, OutcomeUnknown, QuotaExceeded, RaftError, Refused
+
+MAX_ERROR_CHARACTERS: Final = 1000
+"""The maximum length of an exception's message in a reply, as it may quote a whole command."""
+
+_SEPARATOR: Final = b"\xff"
+
+
+class _Details(Struct, array_like=True):
+    classes: list[tuple[str, str]]
+    """The module and name of the class, and of its bases up to ``Refused``."""
+    attributes: dict[str, bytes]
+
+
+_decode_details: Final = MsgpackDecoder(_Details).decode
+
+
+def message_of(error: BaseException) -> str:
+    """Return ``str(error)``, whatever the user's code does."""
+    with suppress(Exception):
+        return str(error)
+    return "(its __str__ has failed)"
+
+
+def encode_failure(error: Exception) -> bytes:
+    """Return the data of a FAILED outcome."""
+    kind = type(error)
+    name = Refused.__name__ if isinstance(error, Refused) else kind.__name__
+    if name == Refused.__name__ and not isinstance(error, Refused):
+        name = f"{kind.__module__}.{name}"
+    data = f"{name}: {message_of(error)}"[:MAX_ERROR_CHARACTERS].encode(errors="backslashreplace")
+    if kind is Refused or not isinstance(error, Refused):
+        return data
+    bases = [base for base in kind.__mro__ if issubclass(base, Refused)][:-1]
+    classes = [(base.__module__, base.__qualname__) for base in bases]
+    return data + _SEPARATOR + encode(_Details(classes, dict(_attributes(error))))
+
+
+def _attributes(error: Refused) -> Iterator[tuple[str, bytes]]:
+    """Yield the attributes that are small and would arrive unchanged."""
+    for name, value in {"args": list(error.args), **vars(error)}.items():
+        with suppress(Exception):  # The user's values.
+            again = _decode_attribute(type(error), name, data := encode(value))
+            is_small = len(data) <= MAX_ERROR_CHARACTERS
+            if is_small and not find_difference(value, again, name, is_exact_number):
+                yield name, data
+
+
+def _decode_attribute(kind: type[Refused], name: str, data: bytes) -> Any:
+    hints: dict[str, Any] = {}
+    with suppress(NameError, TypeError):
+        hints = get_type_hints(kind.__init__) | get_type_hints(kind)
+    return MsgpackDecoder(Any if name == "args" else hints.get(name, Any)).decode(data)
+
+
+def command_failure(data: bytes) -> RaftError:
+    """Return the error of a failed command."""
+    if data.startswith(b"Refused: "):
+        message, _, details = data.removeprefix(b"Refused: ").partition(_SEPARATOR)
+        text = message.decode(errors="backslashreplace")
+        with suppress(Exception):  # This program may have another version of the class.
+            return _recreate(_decode_details(details), text) if details else Refused(text)
+        return Refused(text)
+    text = data.decode(errors="backslashreplace")
+    if text.startswith(("applied, but ", "a repeated command ")):  # No exception has such a name.
+        return OutcomeUnknown(text)
+    name, _, rest = text.partition(": ")
+    return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
+
+
+def _recreate(details: _Details, message: str) -> Refused:
+    known = [Refused]
+    for kind in known:
+        known += kind.__subclasses__()
+    # The module may be `__main__` here or there. Among equals, the newest class wins.
+    named = (
+        max(matches, key=lambda one: one.__module__ == module)
+        for module, name in details.classes
+        if (matches := [one for one in reversed(known) if one.__qualname__ == name])
+    )
+    kind = next(named, Refused)
+    error = kind.__new__(kind, message)  # Its constructor may take any arguments.
+    for name, data in details.attributes.items():
+        value = _decode_attribute(kind, name, data)
+        if name == "args":
+            error.args = value
+        else:
+            vars(error)[name] = value
+    if not message_of(error).startswith(message):  # Its `__str__` needs an attribute that is lost.
+        error.__class__ = type(
+            kind.__name__, (kind,), {"__str__": lambda _: message, "__qualname__": ""}
+        )
+    return error
