@@ -15,7 +15,7 @@ from wraft.core.errors import StateFailed
 
 _COMMAND_WEIGHT: Final = 256
 """Saving this many bytes takes about as long as applying a simple command."""
-_MIN_WEIGHT: Final = 16 * 1024
+_MIN_WEIGHT: Final = 32 * 1024
 _SLOW_BYTES: Final = 512 * 1024
 """Loading a state of this size takes about 10 ms."""
 

@@ -179,6 +179,8 @@ def find_difference(
     while todo:
         column = todo.pop()
         kinds, other_kinds = set(map(type, column.ones)), set(map(type, column.others))
+        if len(kinds) == 1 and other_kinds == kinds <= _SIMPLE and column.ones == column.others:
+            continue
         if len(kinds) > 1 or len(other_kinds) > 1:
             todo += _split(column, is_simple=kinds <= _SIMPLE)
         elif kinds:
