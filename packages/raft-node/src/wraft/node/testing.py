@@ -35,7 +35,6 @@ from wraft.core import (
 from wraft.core.errors import NondeterminismError
 from wraft.core.interfaces import S_co
 from wraft.core.unstable import check_number, check_type
-from wraft.introducer import serve as serve_introducer
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network, keeper_part, parts_of
 from wraft.node._service.rights import ALL_RIGHTS, Rights
@@ -43,6 +42,13 @@ from wraft.node._service.tokens import Tokens
 from wraft.transport.common import CombinedTransport, Kind, new_key
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.unstable import PATH as KEEPER_PATH
+
+try:
+    from wraft.introducer import serve as serve_introducer
+except ModuleNotFoundError as error:
+    raise ModuleNotFoundError(
+        "raft_cluster and LocalCluster need an extra: install wraft[testing]", name=error.name
+    ) from error
 
 __all__ = ["LocalCluster", "MakeCluster", "WaitTimedOut"]
 
