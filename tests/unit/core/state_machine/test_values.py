@@ -9,18 +9,31 @@ from decimal import Decimal
 from enum import Enum, EnumType, IntEnum, StrEnum
 from itertools import repeat
 from types import UnionType
-from typing import Annotated, Any, ClassVar, Literal, Union, get_args, get_origin, get_type_hints
+from typing import (
+    Annotated,
+    Any,
+    ClassVar,
+    Generic,
+    Literal,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+    get_type_hints,
+)
 
 import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
-from msgspec import Struct
+from msgspec import Struct, field
 
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
 from tests.unit.core.test_node_replay import Site
 from wraft.core import Context, Refused, command
-from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
+from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, OutcomeUnknown
 from wraft.testing import Replica
+
+T = TypeVar("T")
 
 CONCRETE = {abc.Sequence: list, abc.Collection: list, abc.Set: set, abc.Mapping: dict}
 INTERCHANGEABLE: dict[type, tuple[type, ...]] = {
@@ -336,3 +349,59 @@ def test_a_decorator_above_a_command_is_explained() -> None:
 
     with pytest.raises(InvalidState, match=r"Logged.sell has a decorator above @command"):
         Replica(Logged())
+
+
+def test_a_default_does_not_stand_in_for_an_attribute_that_did_not_arrive() -> None:
+    class TooLate(Refused):
+        when: datetime | None = None
+
+    class Door(Theatre):
+        @command
+        def enter(self, context: Context) -> None:
+            error = TooLate("Closed.")
+            error.when = TUESDAY
+            raise error
+
+    with pytest.raises(TooLate) as raised:
+        Replica(Door()).propose(Door.enter())
+    with pytest.raises(AttributeError, match="when did not reach the proposer"):
+        _ = raised.value.when
+
+
+class Box(Struct, Generic[T]):
+    value: T
+
+
+CHART = {"cash": [0]}
+
+
+class Bank(Struct):
+    accounts: dict[str, list[int]] = field(default_factory=CHART.copy)
+
+    @command
+    def pay(self, context: Context, amount: Box[Decimal], *, checks_first: bool) -> Box[Decimal]:
+        if checks_first and amount.value < 0:
+            raise Refused("It is negative.")
+        self.accounts["cash"].append(int(amount.value))
+        if amount.value < 0:
+            raise Refused("It is negative.")
+        return amount
+
+    @command
+    def try_to_pay(self, context: Context, amount: int, *, checks_first: bool) -> None:
+        with suppress(Refused):
+            self.pay(context, Box(Decimal(amount)), checks_first=checks_first)
+
+
+def test_generic_structs_arrive_and_templates_stay_unchanged() -> None:
+    amount = Box(Decimal(1))
+    assert Replica(Bank()).propose(Bank.pay(amount, checks_first=True)) == amount
+    assert CHART == {"cash": [0]}
+
+
+def test_a_caught_refusal_that_leaves_a_change_behind_is_reported() -> None:
+    bank = Replica(Bank())
+    bank.propose(Bank.try_to_pay(1, checks_first=False))
+    bank.propose(Bank.try_to_pay(-1, checks_first=True))
+    with pytest.raises(NondeterminismError, match="pay changed the state and then raised"):
+        bank.propose(Bank.try_to_pay(-1, checks_first=False))

@@ -117,6 +117,19 @@ async def test_an_error_in_apply_is_the_answer() -> None:
         assert str(failed) == "ValueError: must not be negative"
 
 
+class Line(msgspec.Struct):
+    fee: int = 0
+
+
+class Invoice(msgspec.Struct):
+    def apply(self, line: Line, context: Context) -> None: ...
+
+
+async def test_a_misspelt_field_is_an_error() -> None:
+    async with make_member(Invoice()) as member:
+        assert str(await failure(member, propose({"fees": 1}))).endswith("Line has no field `fees`")
+
+
 class NotJson:
     """Returns something that JSON cannot represent, and cannot be stored in a snapshot."""
 

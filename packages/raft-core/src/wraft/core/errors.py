@@ -80,8 +80,8 @@ class Refused(CommandFailed):
 
     The proposer receives an exception of the same class, with the same message. This is a normal
     outcome and is not logged. Any changes that the command made to the state or its timers are
-    rolled back. The attributes of a subclass arrive if they are small, and either plain data or
-    annotated, in the class or in ``__init__``.
+    rolled back. The attributes of a subclass arrive if they are small, and annotated in the class
+    or in ``__init__``. Reading one that did not arrive raises ``AttributeError``.
     """
 
 

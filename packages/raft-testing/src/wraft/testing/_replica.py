@@ -4,6 +4,7 @@ from typing import Any, Generic, TypeVar, overload
 
 from wraft.core import Call, StateChecks
 from wraft.core._driver.proposals import require_proposable
+from wraft.core._state_machine.copying import copy_into
 from wraft.core._state_machine.sessions import (
     NO_COMMANDS,
     OWNER,
@@ -13,7 +14,7 @@ from wraft.core._state_machine.sessions import (
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import TIMER_INTERVAL
 from wraft.core.errors import CommandFailed, NondeterminismError
-from wraft.core.interfaces import HasApplyState
+from wraft.core.interfaces import HasApplyState, SnapshotState
 
 S_co = TypeVar("S_co", covariant=True)
 C = TypeVar("C")
@@ -58,6 +59,8 @@ class Replica(Generic[S_co]):
             StateMachine(untyped) if self._checks is None else self._checks.machine(untyped)
         )
         """The state machine that wraps the state, as in a member."""
+        if not isinstance(state, SnapshotState):
+            copy_into(state, state)  # A default may be a global.
         self.machine.use_version(self.machine.supported_version if version is None else version)
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now

@@ -11,6 +11,7 @@ import random
 import sys
 from collections import deque
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import is_dataclass
 from datetime import tzinfo
 from functools import lru_cache
@@ -19,6 +20,7 @@ from types import CodeType, FrameType, ModuleType
 from typing import Any, Final, Self
 
 from msgspec import Struct
+from msgspec.msgpack import encode
 
 from wraft.core._determinism.constants import calls_behind
 from wraft.core._state_machine.commands import CommandMethod
@@ -64,6 +66,7 @@ _FORBIDDEN_WITH: Final = {
 _SHARED_RANDOM: Final = getattr(random.random, "__self__", None)
 _SEED: Final = random.Random.seed.__code__
 _CREATE_COMMAND: Final = CommandMethod.__call__.__code__
+_CALL_INNER: Final = CommandMethod._call_method.__code__  # noqa: SLF001 - of this package
 _HARMLESS: Final = frozenset({"logging", "importlib", "_frozen_importlib", "warnings"})
 """Calls made by these packages do not affect the state."""
 _VARIABLE: Final = dict | list | set | deque | bytearray | count | int | float | str | tuple
@@ -78,6 +81,10 @@ class Watch:
     def __init__(self, kind: type) -> None:
         self.error: str | None = None
         self.kind = kind
+        self.partial: str | None = None
+        """Names a command that changed the state and then raised, inside another command."""
+        self._nested: list[bytes | None] = []
+        """The state at the start of each inner command."""
         self.ran: dict[CodeType, dict[str, Any]] = {}
         """The user's code that has run, with its global variables."""
         self._packages = {base.__module__.partition(".")[0] for base in kind.__mro__}
@@ -131,8 +138,21 @@ class Watch:
                     self._found(frame, _POP)
             elif error := _error_for(_name_of(called), frame):
                 self._found(frame, error)
+        elif frame.f_code is _CALL_INNER and event in {"call", "return"}:
+            self._on_inner_command(frame, event)
         elif event == "call":
             self._on_call(frame)
+
+    def _on_inner_command(self, frame: FrameType, event: str) -> None:  # pragma: no cover
+        encoded = None
+        with suppress(Exception):  # The user's values.
+            encoded = encode(frame.f_locals["state"])
+        if event == "call":
+            self._nested.append(encoded)
+            return
+        has_raised = not dis.opname[frame.f_code.co_code[frame.f_lasti]].endswith("RETURN_VALUE")
+        if self._nested.pop() != encoded and has_raised:
+            self.partial = frame.f_locals["self"].name
 
     def _on_call(self, frame: FrameType) -> None:  # pragma: no cover
         code = frame.f_code

@@ -6,6 +6,7 @@ never uses follows, and then its ``_Details``.
 
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final, get_type_hints
 
 from msgspec import Struct
@@ -52,13 +53,15 @@ def encode_failure(error: Exception) -> bytes:
 
 
 def _attributes(error: Refused) -> Iterator[tuple[str, bytes]]:
-    """Yield the attributes that are small and would arrive unchanged."""
+    """Yield the attributes. Those that are large or would change on the way are empty."""
     for name, value in {"args": list(error.args), **vars(error)}.items():
+        sent = b""
         with suppress(Exception):  # The user's values.
             again = _decode_attribute(type(error), name, data := encode(value))
             is_small = len(data) <= MAX_ERROR_CHARACTERS
             if is_small and not find_difference(value, again, name, is_exact_number):
-                yield name, data
+                sent = data
+        yield name, sent
 
 
 def _decode_attribute(kind: type[Refused], name: str, data: bytes) -> Any:
@@ -95,14 +98,20 @@ def _recreate(details: _Details, message: str) -> Refused:
     )
     kind = next(named, Refused)
     error = kind.__new__(kind, message)  # Its constructor may take any arguments.
+    overrides: dict[str, object] = {}
     for name, data in details.attributes.items():
-        value = _decode_attribute(kind, name, data)
-        if name == "args":
-            error.args = value
-        else:
-            vars(error)[name] = value
-    if not message_of(error).startswith(message):  # Its `__str__` needs an attribute that is lost.
-        error.__class__ = type(
-            kind.__name__, (kind,), {"__str__": lambda _: message, "__qualname__": ""}
-        )
+        if not data and name != "args":
+            overrides[name] = property(partial(_raise_lost, name))  # Hides a default in the class.
+        elif data:
+            object.__setattr__(error, name, _decode_attribute(kind, name, data))
+    if overrides or not message_of(error).startswith(message):
+        overrides |= {"__str__": lambda _: message, "__qualname__": ""}
+        error.__class__ = type(kind.__name__, (kind,), overrides)
     return error
+
+
+def _raise_lost(name: str, error: Refused) -> None:
+    raise AttributeError(
+        f"{type(error).__name__}.{name} did not reach the proposer: annotate it with a type that "
+        "arrives unchanged, and keep it small"
+    )

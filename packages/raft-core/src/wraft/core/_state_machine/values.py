@@ -17,7 +17,7 @@ from itertools import accumulate, chain
 from operator import attrgetter
 from reprlib import Repr
 from types import NoneType
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, get_origin
 
 from msgspec import Struct, inspect
 
@@ -76,17 +76,17 @@ def is_harmless(kind: type, other: type) -> bool:
 def is_flat(kind: Any, *, frozen: bool = False) -> bool:
     """Whether a type has only Structs and simple values, for which ``==`` tells the whole truth."""
     return all(
-        _is_plain_struct(one.cls) and (one.cls.__struct_config__.frozen or not frozen)
+        _is_plain_struct(get_origin(one.cls) or one.cls, frozen=frozen)
         if isinstance(one, inspect.StructType)
         else isinstance(one, _SIMPLE_TYPES)
         for one in types_in(kind)
     )
 
 
-def _is_plain_struct(kind: Any) -> bool:
+def _is_plain_struct(kind: Any, *, frozen: bool) -> bool:
     config = kind.__struct_config__
     has_hooks = hasattr(kind, "__post_init__") or hasattr(kind.__eq__, "__code__")
-    return config.eq and not config.dict and not has_hooks
+    return config.eq and not config.dict and not has_hooks and (config.frozen or not frozen)
 
 
 def has_any(kind: Any) -> bool:

@@ -38,7 +38,13 @@ from wraft.core import (
     Transport,
 )
 from wraft.core.errors import StateFailed
-from wraft.core.unstable import Count, describe_fault_tolerance, printable
+from wraft.core.unstable import (
+    CommandDecoder,
+    Count,
+    SchemaMismatch,
+    describe_fault_tolerance,
+    printable,
+)
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
 from wraft.node._member.network import IntroducerTransport, for_operator, probe_addresses
@@ -140,9 +146,19 @@ class Propose(Request[bytes], frozen=True):
 
     def _decode(self, member: AnyMember) -> Any:
         try:
-            return JsonDecoder(member.command_type).decode(self.command)
+            return _decode_json(member.command_type, self.command)
         except msgspec.MsgspecError as error:
             raise NodeError(f"not a command of {member.state_reference}: {error}") from error
+
+
+def _decode_json(kind: Any, data: bytes) -> Any:
+    """Like decoding, but a misspelt field is an error at any depth."""
+    value = JsonDecoder(kind).decode(data)
+    try:
+        CommandDecoder[Any](kind).check(JsonDecoder(Any).decode(data))
+    except SchemaMismatch as error:
+        raise SchemaMismatch(str(error).partition(", which is stored")[0]) from None
+    return value
 
 
 class GetState(Request[bytes], frozen=True):
