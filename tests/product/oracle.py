@@ -11,6 +11,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from itertools import combinations
 from math import inf
 from typing import NamedTuple
 
@@ -79,6 +80,8 @@ class Oracle:
         self._facts: dict[str, _Fact] = {}
         self._predecessors: dict[str, str] = {}
         self._older_links: dict[int, set[int]] = {0: set()}
+        self._lists: set[frozenset[str]] = set()
+        """The items that people's pages have shown together, saved or not."""
         self.deletions: set[str] = set()
         """The items that must stay deleted, because nothing has happened that brings them back."""
 
@@ -142,6 +145,7 @@ class Oracle:
         for text, count in Counter(row.text for row in rows_of(page) if row.is_saved).items():
             if count > 1:
                 raise BrokenPromise("exactly once", f"{person} sees {text} {count} times")
+        self._lists.add(frozenset(row.text for row in rows_of(page)))
         is_borrowed = "Possibly not the newest" in page.text_of("saving")
         for text in sorted(saved_facts(page)):
             if (fact := self._facts.get(text)) is None:
@@ -192,6 +196,14 @@ class Oracle:
             for text, fact in self._facts.items()
             if ":" not in text and person in fact.witnesses and person in fact.holders
         )
+
+    def check_one_history(self, page: Element) -> None:
+        """Check a visitor's list. Whoever saw the later of two items also saw the earlier one."""
+        saved = (text for text, fact in self._facts.items() if fact.witnesses)
+        items = self.still_wanted(saved) & {row.text for row in rows_of(page)}
+        for pair in combinations(sorted(items), 2):
+            if not any(one.issuperset(pair) for one in self._lists):
+                raise BrokenPromise("one history", f"no list has had both {' and '.join(pair)}")
 
     def check_remains(self, items: set[str]) -> None:
         """Check the items that old links and old versions have, after the list was destroyed."""

@@ -12,6 +12,10 @@ PEOPLE = "ABC"
 
 _ALWAYS = "add add add+close open close answer wait"
 _NIGHT = "A.close+B.close+C.close"  # Nobody is left to compare states with.
+_RESTORE = f"{_NIGHT}+server.wipe+open+wait+answer+add+add+add"
+_TWO_RESTORES = "A.open+B.open+" + "+".join(
+    f"{_NIGHT}+server.wipe+{one}.open+wait+{one}.answer+{one}.add+{one}.add" for one in "AB"
+)
 FEATURES = {
     "changes": "edit tick delete delete+undo edit+undo book book+close",
     "tabs": "crash add+crash reload freeze thaw freeze+tab tab",
@@ -27,6 +31,8 @@ FEATURES = {
     "restarts": "server.stop server.start server.start server.fill",
     "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer",
     "backups": "server.backup+add server.restore close+server.restore",
+    "lies": f"server.lie server.start {_RESTORE} {_TWO_RESTORES}+server.lie bloat+server.lie "
+    f"server.backup+add+{_NIGHT}+server.restore+C.add+server.lie own+link+add+server.lie",
     "releases": "author.release+reload author.release+reload+add author.older reload export "
     "author.fork+reload author.revert+reload "
     "author.random+reload+add+wait+reload",

@@ -32,7 +32,7 @@ from tests.product.versions import (
     check_timers,
     versions_of,
 )
-from tests.product.world import Connectivity, Device, Element, World
+from tests.product.world import Connectivity, Device, DishonestWorld, Element, World
 from wraft import cli
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import Kind
@@ -52,6 +52,8 @@ _DETECTION_TIME = 12.0
 _RECONNECT_TIME = 40
 """Longer than any backoff."""
 _ROUNDS = 150
+_DECEIVED = 4
+"""How many viewers, and how many newcomers, a lying keeper gets to deceive."""
 
 _BAD_SITES = {"fork": FORKED, "revert": FIRST, "random": RANDOM}
 _CARELESS_SITES = {"meddle": MEDDLING, "slip": UNSTORABLE, "unrelated": UNRELATED}
@@ -194,6 +196,11 @@ class Story:
     async def _operate(self, action: str) -> None:
         server, folder, backup = self.world.server, self._keeper, self._keeper.with_name("backup")
         await self._check_nothing_uploaded()
+        if action == "lie":
+            await self._lie()
+            return
+        if action == "start" and isinstance(self.world, DishonestWorld):
+            self.world.set_lying(lying=False)
         if action == "delete":
             self.is_forked = True
             with redirect_stdout(io.StringIO()) as output:
@@ -220,6 +227,24 @@ class Story:
             await server.start(full=action == "fill")
         self._is_server_healthy = action not in {"stop", "fill"}
         self.on_fault()
+
+    async def _lie(self) -> None:
+        """Let the keeper mix histories from now on, starting with people who know none of them."""
+        key = self.keys[-1]
+        if not isinstance(self.world, DishonestWorld) or kind_of(key) is Kind.DEVICES:
+            return
+        for person in self._people.values():
+            await person.do_close(0)
+        self.is_forked = True
+        self.world.set_lying(lying=True)
+        for link in [await view_key_of(key, NativePlatform())] * _DECEIVED + [key] * _DECEIVED:
+            device = self.world.new_device()
+            await device.open(f"#{link}/")
+            await self.wait(_PAUSE)
+            self.note(f"    a visitor: {_summary(page := await device.look())}")
+            self.oracle.check_one_history(page)
+            await device.close()
+        self.reached.add("claim: one history")
 
     def _database(self, folder: Path) -> closing[sqlite3.Connection]:
         return closing(sqlite3.connect(folder / FILE_NAME))

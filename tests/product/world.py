@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal, Protocol, runtime_checkable
 
 if TYPE_CHECKING:
     from tests.product.bot import Bot
@@ -122,3 +122,10 @@ class World(Protocol):
 
     async def stop_bot(self, *, kill: bool = False) -> None:
         """Stop the bot, if one is running."""
+
+
+@runtime_checkable
+class DishonestWorld(Protocol):
+    """A world that can change its keeper's frames. In any other, the keeper stays honest."""
+
+    def set_lying(self, *, lying: bool) -> None: ...

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, ClassVar
 
+from tests.product.virtual.liar import Liar, Lie
 from tests.product.virtual.processes import CURRENT, RANDOM, Machine, Process
 from wraft.introducer import Limits as IntroducerLimits
 from wraft.introducer._connection import ClientSocket
@@ -86,6 +87,7 @@ class VirtualServer:
     running: ClassVar[VirtualServer | None] = None
 
     def __init__(self, folder: Path) -> None:
+        self.liar = Liar()
         self._folder = folder
         self._clients: dict[ClientSocket, Endpoint] = {}
 
@@ -125,9 +127,13 @@ class VirtualServer:
 
     def _accept_member(self, client: Endpoint) -> None:
         keeper = self._keeper
-        end = _MemberSocket(
-            lambda data: keeper.on_frame(connection, data), lambda: keeper.on_closed(connection)
-        )
+
+        def on_frame(data: bytes) -> None:
+            self.liar.record(data)
+            keeper.on_frame(connection, data)
+
+        end = _MemberSocket(on_frame, lambda: keeper.on_closed(connection))
+        end.lie = Lie(self.liar)
         self._accept(client, end)
         connection = keeper.connect(end, None)
 
@@ -149,6 +155,11 @@ class VirtualServer:
 
 
 class _MemberSocket(Endpoint):
+    lie: Lie
+
+    def send(self, data: object) -> None:
+        super().send(self.lie.tell(data) if isinstance(data, bytes) else data)
+
     def close(self, code: int = 0, reason: str = "") -> None:
         super().close()
 

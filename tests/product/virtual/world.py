@@ -56,6 +56,9 @@ class VirtualWorld:
     async def wait(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
+    def set_lying(self, *, lying: bool) -> None:
+        self.server.liar.is_lying = lying
+
     def deploy(self, version: Version) -> None:
         self._deployed = version
 
