@@ -28,7 +28,7 @@ SESSION = "5fbfda2a00fa583d"
 QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3)
 BEFORE = {"first": "1", "second": "\u0621\u0710\u0621 \u0621\u0710\u0621 \U0001f600"}
 """Its bytes make halves of characters in local storage."""
-INCARNATION = [198844642, True, 6, 1, False, ("bda20e0b1335f7d4",)]
+INCARNATION = [198844642, True, 6, 1, False, ("bda20e0b1335f7d4",), ""]
 ITEMS = {**BEFORE, "again": "later", "last": "3"}
 
 Open = Callable[[], Awaitable[tuple[str, Storage]]]

@@ -326,6 +326,20 @@ MUTANTS: tuple[Mutant, ...] = (
         "[0] > (term or 0):",
     ),
     Mutant(
+        "an entry is not bound to its recovery",
+        "test_a_keeper_cannot_join_two_recoveries",
+        "transport/keeper/_sealing.py",
+        '"entry", *header.origin,',
+        '"entry", *header.origin[:2],',
+    ),
+    Mutant(
+        "a download continues in another recovery",
+        "test_a_keeper_cannot_join_two_recoveries",
+        "core/_consensus/fetching.py",
+        "(download.commit_index, download.header) != (committed, header)",
+        "download.commit_index != committed",
+    ),
+    Mutant(
         "a server needs no secret to claim the id of a copy",
         "test_a_server_cannot_claim_the_copy_of_another_keeper",
         "transport/keeper/_connection.py",

@@ -17,6 +17,7 @@ from wraft.core._wire.messages import (
     AppendEntries,
     FetchLog,
     FetchReply,
+    Header,
     InstallSnapshot,
     Message,
     Removal,
@@ -28,6 +29,7 @@ from wraft.transport.keeper._sealing import Forged, LogKey, open_reply, seal_req
 from wraft.transport.keeper.native import NativePlatform
 
 KEY = "1" * 32
+OURS = Header("ours")
 LOG = (Entry(5, 2, NOOP, b""), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
 CHUNK = InstallSnapshot(2, 4, 1, 100, b"name", 10, b"state")
 
@@ -40,8 +42,8 @@ async def log_key(signing: str = KEY) -> LogKey:
 
 
 async def honest_reply() -> FetchReply:
-    append = await seal_request(await log_key(), "ours", AppendEntries(2, 4, 1, 0, LOG))
-    chunk = await seal_request(await log_key(), "ours", CHUNK)
+    append = await seal_request(await log_key(), OURS, AppendEntries(2, 4, 1, 0, LOG))
+    chunk = await seal_request(await log_key(), OURS, CHUNK)
     assert isinstance(append, AppendEntries)
     assert isinstance(chunk, InstallSnapshot)
     return FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, append.entries, chunk)
@@ -57,29 +59,29 @@ def with_chunk(reply: FetchReply, **changes: object) -> FetchReply:
 
 
 async def test_what_was_sealed_opens() -> None:
-    opened = await open_reply(await log_key(), "ours", await honest_reply())
+    opened = await open_reply(await log_key(), OURS, await honest_reply())
     named = replace(CHUNK, digest=await (await log_key()).name_snapshot(CHUNK.digest))
     assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, 2, LOG, named)
 
 
 async def test_a_keeper_can_neither_see_nor_guess_the_digest_of_a_snapshot() -> None:
     key, guess = await log_key(), SnapshotReply(2, CHUNK.digest, 0, 1)
-    probe = await seal_request(key, "ours", replace(CHUNK, data=b""))
+    probe = await seal_request(key, OURS, replace(CHUNK, data=b""))
     assert isinstance(probe, InstallSnapshot)
-    assert await open_reply(key, "ours", replace(guess, digest=probe.digest)) == guess
-    assert await open_reply(key, "ours", guess) != guess
+    assert await open_reply(key, OURS, replace(guess, digest=probe.digest)) == guess
+    assert await open_reply(key, OURS, guess) != guess
 
 
 async def test_a_keeper_does_not_learn_who_lags() -> None:
     heartbeat = AppendEntries(2, 4, 1, 0, ())
     told = replace(heartbeat, lagging=("bob",))
-    assert await seal_request(await log_key(), "ours", told) == heartbeat
+    assert await seal_request(await log_key(), OURS, told) == heartbeat
 
 
 async def test_a_keeper_neither_sees_nor_changes_the_time_of_an_entry() -> None:
     reply = await honest_reply()
     assert reply.entries[-1].time == 0
-    opened = await open_reply(await log_key(), "ours", with_entry(reply, time=5))
+    opened = await open_reply(await log_key(), OURS, with_entry(reply, time=5))
     assert isinstance(opened, FetchReply)
     assert opened.entries == LOG
 
@@ -105,22 +107,27 @@ CHANGES: dict[str, Change] = {
 @pytest.mark.parametrize("change", CHANGES)
 async def test_what_was_changed_does_not_open(change: str) -> None:
     with pytest.raises(Forged):
-        await open_reply(await log_key(), "ours", CHANGES[change](await honest_reply()))
+        await open_reply(await log_key(), OURS, CHANGES[change](await honest_reply()))
 
 
-async def test_the_log_of_another_cluster_does_not_open() -> None:
+@pytest.mark.parametrize("part", [{"entries": ()}, {"chunk": None}], ids=["chunk", "entries"])
+@pytest.mark.parametrize("other", [Header("theirs"), Header("ours", 1), Header("ours", 0, "bob")])
+async def test_the_log_of_another_cluster_or_recovery_does_not_open(
+    other: Header, part: dict[str, object]
+) -> None:
+    reply = replace(await honest_reply(), term=other.generation * 2**52 + 2, **part)
     with pytest.raises(Forged):
-        await open_reply(await log_key(), "theirs", await honest_reply())
+        await open_reply(await log_key(), other, reply)
 
 
 async def test_what_a_viewer_has_sealed_for_a_keeper_does_not_open() -> None:
     viewer = await log_key(signing="2" * 32)  # It encrypts as a member does.
-    append = await seal_request(viewer, "ours", AppendEntries(2, 4, 1, 0, LOG))
+    append = await seal_request(viewer, OURS, AppendEntries(2, 4, 1, 0, LOG))
     assert isinstance(append, AppendEntries)
-    chunk, reply = await seal_request(viewer, "ours", CHUNK), await honest_reply()
+    chunk, reply = await seal_request(viewer, OURS, CHUNK), await honest_reply()
     for forged in with_entry(reply, data=append.entries[-1].data), replace(reply, chunk=chunk):
         with pytest.raises(Forged):
-            await open_reply(await log_key(), "ours", forged)
+            await open_reply(await log_key(), OURS, forged)
 
 
 def swap_entries(message: Message) -> Message:

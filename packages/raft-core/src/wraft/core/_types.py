@@ -136,6 +136,9 @@ GENERATION_BITS: Final = 52
 RANDOM_BITS: Final = 28
 """Once keepers have voted, the lowest bits of a term are random (``extensions.keepers``)."""
 
+ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
+"""The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
+
 MAX_TERM_LEAP: Final = 2**48
 """How far a member's term can be behind, within a generation. Where keepers vote, terms grow in
 large steps (``extensions.keepers``), and this allows for a million elections."""

@@ -9,7 +9,7 @@ from msgspec import Struct, field
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import IncomingSnapshot, Log, Snapshot
 from wraft.core._types import Index, NodeId, Release, Term
-from wraft.core._wire.messages import FetchLog
+from wraft.core._wire.messages import FetchLog, Header
 
 SMOOTHING: Final = 1 / 8
 """The weight of the newest response time in the average (RFC 6298, section 2.3)."""
@@ -72,6 +72,8 @@ class Download(Struct):
 
     commit_index: Index
     """This member's commit index when the download began."""
+    header: Header
+    """The keeper's, which the signatures cover. All parts must come with the same one."""
     log: Log
     """The entries after that index, or after ``snapshot``."""
     snapshot: Snapshot | None = None

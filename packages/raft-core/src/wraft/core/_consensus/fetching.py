@@ -24,6 +24,7 @@ from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.extension_state import Download, Poll
 from wraft.core._consensus.extensions import keepers
 from wraft.core._consensus.log import IncomingSnapshot, Log
+from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.state import RaftState
 from wraft.core._types import (
@@ -35,7 +36,7 @@ from wraft.core._types import (
     is_keeper,
     is_plausible_term,
 )
-from wraft.core._wire.messages import FetchLog, FetchReply, InstallSnapshot
+from wraft.core._wire.messages import NO_HEADER, FetchLog, FetchReply, InstallSnapshot
 
 _ROLLED_BACK: Final = "it has lost committed entries, perhaps in a restore: they will be resent"
 
@@ -91,7 +92,7 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
 
     :raises Diverged: the keeper has a conflicting history
     """
-    if not is_keeper(keeper) or not _is_valid(raft, reply):
+    if not is_keeper(keeper) or is_separate(raft, keeper) or not _is_valid(raft, reply):
         return
     if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
         _on_other_generation(raft, keeper, reply)
@@ -280,10 +281,10 @@ def _on_unnamed_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> Non
     if raft.leader is not None or not _is_ahead(raft, reply):
         return
     downloads, committed = raft.keepers.downloads, raft.commit_index
-    download = downloads.get(keeper)
-    if download is None or download.commit_index != committed:
+    download, header = downloads.get(keeper), raft.headers.get(keeper, NO_HEADER)
+    if download is None or (download.commit_index, download.header) != (committed, header):
         start = Log(base_index=committed, base_term=raft.log.term_at(committed) or 0)
-        download = downloads[keeper] = Download(committed, start)
+        download = downloads[keeper] = Download(committed, header, start)
     if reply.request.limit:
         if reply.request != _next_request(raft, download):
             return  # A poll has repeated the request.
@@ -333,7 +334,7 @@ def _extend(raft: RaftState, keeper: NodeId, download: Download, reply: FetchRep
 
 def _take_download(raft: RaftState, download: Download, term: Term) -> None:
     """Adopt the signed log. It names the keeper, so adopt its ``term`` too, and poll it again."""
-    log, snapshot = download.log, download.snapshot
+    log, snapshot, raft.survivor = download.log, download.snapshot, download.header.survivor
     if snapshot is not None and raft.log.term_at(snapshot.index) != snapshot.term:
         raft.install(snapshot)
     raft.become_follower(max(raft.term, log.last_term, term), None)

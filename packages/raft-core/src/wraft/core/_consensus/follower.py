@@ -7,8 +7,9 @@ from typing import Final
 from wraft.core._consensus.configuration import is_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
+from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.state import RaftState
-from wraft.core._types import CONFIGURATION, FOLLOWER, Entry, Index, NodeId, Term
+from wraft.core._types import CONFIGURATION, FOLLOWER, ROUND_MASK, Entry, Index, NodeId, Term
 from wraft.core._wire.messages import (
     APPLIED,
     FAILED,
@@ -62,13 +63,13 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
 def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -> bool:
     """Follow the sender, unless it is faulty: a second leader, or one with invalid entries."""
     entries = message.entries
-    if raft.leader != sender and raft.leader is not None:
+    if raft.leader != sender and (raft.leader is not None or is_separate(raft, sender)):
         return False
     if entries and not are_valid(
         entries, message.prev_log_index, message.prev_log_term, message.term
     ):
         return False
-    if message.term & keepers.ROUND_MASK:
+    if message.term & ROUND_MASK:
         keepers.check_entries(raft, sender, message)
     if message.idle != raft.idleness.is_idle:
         idle_heartbeats.on_append_entries(raft, message)

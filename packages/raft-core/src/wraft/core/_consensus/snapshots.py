@@ -8,6 +8,7 @@ from wraft.core._consensus.effects import SnapshotTaken
 from wraft.core._consensus.extensions import amnesia, keepers, thrifty
 from wraft.core._consensus.follower import follow_leader
 from wraft.core._consensus.log import IncomingSnapshot, Snapshot
+from wraft.core._consensus.membership.other_clusters import is_separate
 from wraft.core._consensus.progress import SNAPSHOT, OutgoingSnapshot
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import Index, NodeId, is_keeper
@@ -156,7 +157,11 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
     A member that already has the entries replies as it would to AppendEntries. If the snapshot's
     format is too new, it acknowledges every byte, so that the leader does not resend it.
     """
-    if raft.has_other_leader(sender) or message.last_term > message.term:
+    if (
+        raft.has_other_leader(sender)
+        or is_separate(raft, sender)
+        or message.last_term > message.term
+    ):
         return  # The sender is faulty: a second leader, or one with an invalid snapshot.
     follow_leader(raft, sender)
     index = message.last_index

@@ -37,6 +37,7 @@ from wraft.core._types import (
     FOLLOWER,
     LEADER,
     RANDOM_BITS,
+    ROUND_MASK,
     Entry,
     Index,
     NodeId,
@@ -46,6 +47,7 @@ from wraft.core._types import (
     WriteId,
 )
 from wraft.core._wire.messages import (
+    NO_HEADER,
     UNKNOWN,
     Answer,
     ForwardedChange,
@@ -73,9 +75,9 @@ class RaftState:
         "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
         "is_routine", "keepers", "lagging", "leader", "leader_heard", "leadership", "log",
         "log_summaries", "node_id", "now", "pending_writes", "removal_notice_since", "removed",
-        "removed_by_recovery", "replies", "reported", "rng", "role", "sends", "snapshot", "term",
-        "time", "tombstones", "uncommitted_configuration", "unreadable_digest", "versions",
-        "voted_for", "wants_snapshot",
+        "removed_by_recovery", "replies", "reported", "rng", "role", "sends", "snapshot",
+        "survivor", "term", "time", "tombstones", "uncommitted_configuration", "unreadable_digest",
+        "versions", "voted_for", "wants_snapshot",
     )  # fmt: skip
 
     def __init__(  # noqa: PLR0915 - all of the state, in one place
@@ -109,6 +111,8 @@ class RaftState:
             restored.entries, base_index=restored.base_index, base_term=restored.base_term
         )
         self.snapshot: Snapshot | None = restored.snapshot
+        self.survivor = restored.incarnation.survivor
+        """The ``Header.survivor`` that came with the first entries, and is stored with them."""
 
         # Volatile state.
         self.role = FOLLOWER
@@ -202,6 +206,8 @@ class RaftState:
             self.pending_writes.hard_state = True
         self.leader = leader
         if leader is not None:
+            if not self.configuration.voters:
+                self.survivor = self.headers.get(leader, NO_HEADER).survivor
             self.amnesia.forget_peers()
             self._on_leader_known()
         # What matched an earlier leader's log need not match this one's.
@@ -233,7 +239,8 @@ class RaftState:
 
     def next_term(self) -> Term:
         """Return the term of this member's next election (see ``extensions.keepers``)."""
-        if not self.configuration.keepers:
+        # A keeper could set the term to just below another leader's, and then stop being a voter.
+        if not (self.configuration.keepers or self.term & ROUND_MASK):
             return self.term + 1
         if self.keepers.random_part is None:
             self.keepers.random_part = self.rng.getrandbits(RANDOM_BITS)

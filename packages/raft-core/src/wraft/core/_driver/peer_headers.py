@@ -110,7 +110,8 @@ class PeerHeaders:
         raft = self._raft
         header, own = decode_header(payload), own_header(raft)
         self.accepted.pop(peer, None)  # If the peer reverts to that header, check it again.
-        known = self._received.get(peer, raft.headers.get(peer, NO_HEADER))
+        # After a reconnection, inputs that are still queued may change what ``raft`` has.
+        known = self._received.get(peer, None if peer in raft.headers else NO_HEADER)
         self._received[peer] = header
         if header != known:
             self._put(HeaderReceived(peer, header))

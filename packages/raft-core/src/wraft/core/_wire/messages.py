@@ -598,6 +598,11 @@ class Header(Struct, frozen=True, array_like=True):
     upgrade: tuple[Release, Release] | None = None
 
     @property
+    def origin(self) -> tuple[str, int, str]:
+        """The bootstrap and the recovery. Terms identify entries only within one origin."""
+        return self.cluster, self.generation, self.survivor
+
+    @property
     def cluster_id(self) -> str:
         """An id that also distinguishes clusters created by different forced recoveries."""
         return f"{self.cluster}/{self.survivor}" if self.survivor else self.cluster

@@ -24,6 +24,7 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     - ``start``: numbers its starts, for transports that need that (``_journal.startup``).
     - ``superseded``: another copy of this journal has been used (``extensions.clones``).
     - ``nonces``: random identifiers of the latest starts, ending with this one.
+    - ``survivor``: the forced recovery from which it got its log (``membership.other_clusters``).
     """
 
     memory_epoch: int = 0
@@ -32,6 +33,7 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     start: int = 0
     superseded: bool = False
     nonces: tuple[str, ...] = ()
+    survivor: str = ""
 
 
 class Identity(Struct, frozen=True, array_like=True, tag=0, gc=False):

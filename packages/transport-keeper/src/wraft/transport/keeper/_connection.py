@@ -240,7 +240,7 @@ class KeeperConnection:
             return False
 
         async def seal() -> frames.Raft:
-            sealed = await seal_request(self._log_key, header.cluster, request)
+            sealed = await seal_request(self._log_key, header, request)
             return frames.Raft(keeper_id, encode_message(sealed, encode_header(header)))
 
         return self.enqueue(size, seal)
@@ -498,7 +498,7 @@ class KeeperConnection:
         said, reply = decode_header(payload), decode_any_message(payload)
         if not isinstance(reply, KeeperReply):
             raise Forged  # The core would believe a message that only members may send.
-        header = Header(said.cluster, said.generation, said.survivor)
+        header = Header(*said.origin)
         if isinstance(reply, FetchReply) and reply.request.offset >= 2**62:
             if reply.request in self._inquiries:
                 self._inquiries[reply.request] = header
@@ -509,5 +509,5 @@ class KeeperConnection:
             self._match_index = max(self._match_index, reply.match_index)
             if has_grown and self.info.error and self._reason in _NO_SPACE:
                 self._update(error=None)
-        opened = await open_reply(self._log_key, header.cluster, reply)
+        opened = await open_reply(self._log_key, header, reply)
         self._owner.on_reply(self, encode_message(opened, encode_header(header)))

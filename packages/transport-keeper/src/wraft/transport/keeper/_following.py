@@ -28,7 +28,6 @@ from wraft.core.unstable import (
     Term,
     decode_any_message,
     decode_header,
-    generation_of,
     is_quorum,
     log,
 )
@@ -92,8 +91,8 @@ class _Copy(msgspec.Struct):
     """What a keeper last reported about its copy."""
 
     keeper_id: str
-    history: tuple[str, int]
-    """The cluster and its generation."""
+    history: tuple[str, int, str]
+    """The `Header.origin` of its reply."""
     reply: FetchReply
     has_diverged: bool = False
     """It has other entries than the viewer in the same generation: one was rolled back."""
@@ -128,7 +127,7 @@ class _Follower:
         self._platform = platform
         self._report = report
         self._token = token
-        self._history = ("", 0)
+        self._history = ("", 0, "")
         self._status = SourceStatus()
         self._has_data = self._is_replaced = False
 
@@ -179,14 +178,13 @@ class _Follower:
     async def _on_frame(self, keeper: _Keeper, socket: Socket, frame: frames.KeeperFrame) -> None:
         request = None
         if isinstance(frame, frames.Raft):
-            cluster, reply = decode_header(frame.payload).cluster, decode_any_message(frame.payload)
+            header, reply = decode_header(frame.payload), decode_any_message(frame.payload)
             opened = isinstance(reply, FetchReply) and await open_reply(
-                self._log_key, cluster, reply
+                self._log_key, header, reply
             )
             if not isinstance(opened, FetchReply):
                 raise Forged
-            history = cluster, generation_of(opened.term)
-            request = self._on_reply(keeper, _Copy(frame.keeper_id, history, opened))
+            request = self._on_reply(keeper, _Copy(frame.keeper_id, header.origin, opened))
         keeper.has_no_copy = isinstance(frame, frames.Copy) and frame.keeper_id is None
         if keeper.has_no_copy:
             keeper.copy, keeper.is_caught_up = None, False
@@ -276,7 +274,7 @@ class _Follower:
 
     def _may_change_to(self, copy: _Copy) -> bool:
         """A later generation wins. Otherwise, switch only if no keeper agrees with the viewer."""
-        cluster, generation = copy.history
+        cluster, generation, _ = copy.history
         if cluster == self._history[0] and generation != self._history[1]:
             return generation > self._history[1]
         return bool(cluster) and not self._agreeing()

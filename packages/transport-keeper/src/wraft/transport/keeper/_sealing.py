@@ -1,9 +1,10 @@
 """Signs and encrypts entries and snapshots on the way to a keeper, and opens them on the way back.
 
-The associated data binds each ciphertext to its cluster, generation, index and term, so a keeper
-cannot invent or move entries. Each entry also contains the term of its predecessor, and no two
-leaders have the same term (`wraft.core._consensus.extensions.keepers`), so a keeper cannot splice
-together entries from different logs. An entry's timestamp is inside the ciphertext too.
+The associated data binds each ciphertext to its cluster, forced recovery, index and term, so a
+keeper cannot invent or move entries, or lie in the header of a reply that has any. Receivers take
+data under only one such header. Under it, no two leaders have the same term
+(`wraft.core._consensus.extensions.keepers`), and each entry contains the term of its predecessor,
+so a keeper cannot splice two logs. An entry's timestamp is inside the ciphertext too.
 
 Viewers have the encryption key, but the signature stops them from writing even with a keeper's
 help. See `docs/reference/security.md` for the key derivations.
@@ -20,11 +21,11 @@ from wraft.core.unstable import (
     AppendEntries,
     Entry,
     FetchReply,
+    Header,
     InstallSnapshot,
     KeeperReply,
     KeeperRequest,
     SnapshotReply,
-    Term,
     generation_of,
 )
 from wraft.transport.common import ViewKey
@@ -116,12 +117,12 @@ def _signed(data: bytes, place: bytes) -> bytes:
     return _encode(("wraft keeper log 1", place, data))
 
 
-async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> KeeperRequest:
+async def seal_request(key: LogKey, header: Header, request: KeeperRequest) -> KeeperRequest:
     """Return the request as a keeper may see it."""
     if isinstance(request, InstallSnapshot):
         request = replace(request, digest=await key.name_snapshot(request.digest))
     if isinstance(request, InstallSnapshot) and request.data:
-        place = _place_of_chunk(cluster, request.term, request)
+        place = _place_of_chunk(header, request)
         [data] = await key.seal([(request.data, place)])
         return replace(request, data=data)
     if not isinstance(request, AppendEntries):
@@ -130,10 +131,7 @@ async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> Kee
     before = (request.prev_log_term, *(entry.term for entry in entries))
     sealed = await key.seal(
         [
-            (
-                _HEAD.pack(term, entry.time) + entry.data,
-                _place_of_entry(cluster, request.term, entry),
-            )
+            (_HEAD.pack(term, entry.time) + entry.data, _place_of_entry(header, entry))
             for term, entry in zip(before, entries, strict=False)
         ],
     )
@@ -143,7 +141,7 @@ async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> Kee
     return replace(request, entries=tuple(hidden), lagging=())
 
 
-async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperReply:
+async def open_reply(key: LogKey, header: Header, reply: KeeperReply) -> KeeperReply:
     """Return the reply with its plaintext.
 
     :raises Forged: some of it is not authentic
@@ -153,12 +151,12 @@ async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperRep
     if not isinstance(reply, FetchReply):
         return reply
     chunk, entries = reply.chunk, reply.entries
+    if (chunk or entries) and generation_of(reply.term) != header.generation:
+        raise Forged
     if chunk is not None:
-        [data] = await key.open([(chunk.data, _place_of_chunk(cluster, reply.term, chunk))])
+        [data] = await key.open([(chunk.data, _place_of_chunk(header, chunk))])
         chunk = replace(chunk, data=data)
-    opened = await key.open(
-        [(entry.data, _place_of_entry(cluster, reply.term, entry)) for entry in entries]
-    )
+    opened = await key.open([(entry.data, _place_of_entry(header, entry)) for entry in entries])
     before = (reply.after_term, *(entry.term for entry in entries))
     for term, data in zip(before, opened, strict=False):
         if _HEAD.unpack_from(data)[0] != term:
@@ -170,10 +168,10 @@ async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperRep
     return replace(reply, entries=entries, chunk=chunk)
 
 
-def _place_of_entry(cluster: str, term: Term, entry: Entry) -> bytes:
-    return _encode(("entry", cluster, generation_of(term), entry.index, entry.term, entry.kind))
+def _place_of_entry(header: Header, entry: Entry) -> bytes:
+    return _encode(("entry", *header.origin, entry.index, entry.term, entry.kind))
 
 
-def _place_of_chunk(cluster: str, term: Term, chunk: InstallSnapshot) -> bytes:
+def _place_of_chunk(header: Header, chunk: InstallSnapshot) -> bytes:
     snapshot = (chunk.last_index, chunk.last_term, chunk.size, chunk.digest)
-    return _encode(("chunk", cluster, generation_of(term), *snapshot, chunk.offset))
+    return _encode(("chunk", *header.origin, *snapshot, chunk.offset))

@@ -59,6 +59,7 @@ def own_incarnation(raft: RaftState) -> Incarnation:
         index,
         raft.amnesia.start,
         nonces=raft.amnesia.nonces,
+        survivor=raft.survivor,
     )
 
 

@@ -16,12 +16,9 @@ from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core._consensus.quorum import is_quorum
 from wraft.core._consensus.state import Leadership, RaftState
-from wraft.core._types import GENERATION_BITS, RANDOM_BITS, Index, NodeId, Term, is_keeper
+from wraft.core._types import ROUND_MASK, Index, NodeId, Term, is_keeper
 from wraft.core._wire.messages import AppendEntries, SnapshotReply
 from wraft.core.errors import Diverged
-
-ROUND_MASK: Final = 2**GENERATION_BITS - 2**RANDOM_BITS
-"""The bits of a term that count elections above its random part. They are 0 in an ordinary term."""
 
 MAX_TERM_STARTS: Final = 256
 """How many of the newest terms a snapshot lists for comparison. They take about 4 KiB."""

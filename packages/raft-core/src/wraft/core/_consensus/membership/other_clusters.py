@@ -7,9 +7,10 @@ Every message has a ``Header``. A member ignores the message, including its term
   a backup was restored (``wraft.core.recovery``).
 - They belong to different apps. If only one of them has a cluster, the other stops.
 
-A new member adopts its leader's cluster until it has a configuration. So does a member that has
-received only the entries from before a forced recovery, whose configurations do not name the latest
-survivor. Generations are distinguished by their terms (``removal.on_other_generation``).
+A new member adopts its leader's cluster until it has a configuration. The entries from before a
+forced recovery do not name its survivor, so the member stores that separately: another recovery may
+have different entries with the same terms. Generations are distinguished by their terms
+(``removal.on_other_generation``).
 
 Two clusters stay separate until an operator stops one of them. Its members can then join the other
 with empty storages.
@@ -26,10 +27,12 @@ def own_header(raft: RaftState) -> Header:
     """Return the header for this member's messages."""
     configuration, generation = raft.configuration, generation_of(raft.term)
     cluster, survivor = configuration.cluster, configuration.survivor
-    if not configuration.voters or configuration.generation != generation:
+    if not configuration.voters:
         leader = raft.headers.get(raft.leader or "", NO_HEADER)
         known = leader.generation == generation
         cluster, survivor = cluster or leader.cluster, leader.survivor if known else ""
+    elif configuration.generation != generation:
+        survivor = raft.survivor
     return Header(
         cluster,
         generation,
@@ -48,6 +51,11 @@ def are_separate(own: Header, other: Header) -> bool:
         return bool(own.cluster and other.cluster)
     survivors = {own.survivor, other.survivor} - {""}
     return len(survivors) == 2 and own.generation == other.generation
+
+
+def is_separate(raft: RaftState, peer: NodeId) -> bool:
+    """Whether a peer is in another cluster. This member may have joined one earlier in the step."""
+    return are_separate(own_header(raft), raft.headers.get(peer, NO_HEADER))
 
 
 def are_other_apps(one: str, other: str) -> bool:
