@@ -16,6 +16,7 @@ from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._native.corrections import (
     CorrectedAssociation,
+    DatagramFilter,
     IceChecks,
     close_connection,
     enlarge_buffers,
@@ -151,6 +152,7 @@ class NativeConnection:
 
     async def _describe(self) -> None:
         await self._connection.setLocalDescription()
+        DatagramFilter(self._association)
         enlarge_buffers(self._association)
         if self._closed:
             return

@@ -6,8 +6,12 @@ the process are not affected.
 
 import asyncio
 import socket
+import struct
+from collections.abc import Callable
+from functools import partial
 from typing import Any
 
+from aioice import stun
 from aiortc import RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
 from aiortc.rtcsctptransport import (
@@ -114,6 +118,56 @@ class IceChecks:
                 request, address = transaction._Transaction__request, transaction._Transaction__addr
                 protocol.send_stun(request, address)
         self._timer = self._loop.call_later(CHECK_INTERVAL, self._repeat)
+
+
+_LAST_DTLS = 63
+"""The highest first byte of STUN and DTLS (RFC 7983). These connections carry no RTP."""
+_MAX_CANDIDATES = 256
+"""Anyone who has seen a check can replay it from many ports, and aioice keeps a pair for each."""
+
+
+class DatagramFilter:
+    """Admits only STUN and DTLS from the peer's addresses, and only valid STUN from others.
+
+    aioice passes all but STUN to aiortc, whoever sent it. There an empty datagram or a long one
+    that looks like RTP closes the connection, and a forged DTLS record breaks the handshake.
+
+    Make it when the connection has its sockets, and before the peer learns their addresses.
+    """
+
+    def __init__(self, association: RTCSctpTransport) -> None:
+        self._ice: Any = association.transport.transport._connection
+        self._admitted: set[object] = set()
+        protocols: list[Any] = self._ice._protocols
+        for protocol in protocols:
+            protocol.datagram_received = partial(self._receive, protocol.datagram_received)
+        while not self._ice._queue.empty():  # from strangers, while it gathered candidates
+            self._ice._queue.get_nowait()
+
+    def _receive(self, receive: Callable[..., None], data: bytes, address: tuple[Any, ...]) -> None:
+        ice, source = self._ice, address[:2]
+        try:
+            if data and data[0] <= _LAST_DTLS and (source in self._admitted or self._admit(source)):
+                receive(data, address)
+            elif len(ice._remote_candidates) + len(ice._early_checks) < _MAX_CANDIDATES:
+                stun.parse_message(data)
+                receive(data, address)
+                self._admit(source)
+        except (ValueError, struct.error):  # aioice does not expect the second from its parser.
+            return
+
+    def _admit(self, source: object) -> bool:
+        """Once ICE has connected, a new address must answer a check: its own could be a replay."""
+        ice = self._ice
+        if any(address == source for _, address, _ in ice._early_checks) or any(
+            not ice._check_list_done
+            or pair.remote_candidate.type != "prflx"
+            or pair.state is pair.State.SUCCEEDED
+            for pair in ice._check_list
+            if pair.remote_addr == source
+        ):
+            self._admitted.add(source)
+        return source in self._admitted
 
 
 # -------------------------------------------------------------------------------------- the sockets
