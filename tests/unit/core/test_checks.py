@@ -61,6 +61,7 @@ def test_allowed_settings(settings: dict[str, Any]) -> None:
         ({"trailing_entries": -1}, "trailing_entries is -1, but must be a whole number of 0 or"),
         ({"heartbeat_interval": 0.6}, "election_timeout is 1.0, but must be at least twice"),
         ({"target_size": 4}, "target_size is 4, but must be odd"),
+        ({"max_append_entries": 8193}, "max_append_entries is 8193, but must be at most 8192"),
         ({"target_size": 5, "max_members": 4}, "max_members is 4, but must be at least target_"),
     ],
 )

@@ -230,7 +230,8 @@ def test_a_relayed_peer_cannot_have_the_id_of_a_keeper(frame: frames.KeeperFrame
 
 
 def another_copy(number: int) -> frames.KeeperFrame:
-    return frames.Copy(frames.keeper_id_of(bytes(number)), 0, 1, 0, secret=bytes(number))
+    secret = number.to_bytes(32)
+    return frames.Copy(frames.keeper_id_of(secret), 0, 1, 0, secret=secret)
 
 
 @pytest.mark.parametrize("change", [another_copy, lambda number: frames.Rejection("", str(number))])

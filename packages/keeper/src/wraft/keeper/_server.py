@@ -25,13 +25,12 @@ from wraft.core.unstable import (
     AppendEntries,
     FetchLog,
     Header,
-    InstallSnapshot,
     Keeper,
     KeeperRequest,
     Removal,
     Term,
     decode_header,
-    decode_message,
+    decode_keeper_message,
     encode_header,
     encode_message,
     is_removed,
@@ -51,8 +50,6 @@ _PENDING_BYTES: Final = 256 * 1024
 """Reading from a member pauses while its pending requests exceed this size."""
 _REQUEST_BYTES: Final = 16 * 1024
 """The overhead charged per request, in addition to its size."""
-_LONGEST_NAME: Final = 64
-"""Bytes in the name of a snapshot."""
 _LONGEST_CLUSTER_ID: Final = 230
 """Bytes. With more, the header of a reply could exceed its 255 bytes."""
 _LONGEST_NOOP: Final = 256
@@ -313,7 +310,7 @@ class KeeperServer:
 
     def _on_request(self, connection: "MemberConnection", room: _Room, frame: frames.Raft) -> None:
         try:
-            header, request = decode_header(frame.payload), decode_message(frame.payload)
+            header, request = decode_header(frame.payload), decode_keeper_message(frame.payload)
         except UnsupportedVersion:
             raise _invalid("a message of another version") from None
         except MalformedMessage:
@@ -593,8 +590,6 @@ def _describe(copy: StoredCopy | None, answer: Sequence[bytes] | RejectionError 
 
 def _check_sizes(header: Header, request: KeeperRequest) -> None:
     """Reject data that no quota would count, or that would delay other rooms."""
-    if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
-        raise _invalid("a snapshot with a name that is too long")
     if len(header.cluster_id.encode()) > _LONGEST_CLUSTER_ID:
         raise _invalid("a cluster id that is too long")
     entries = request.entries if isinstance(request, AppendEntries) else ()

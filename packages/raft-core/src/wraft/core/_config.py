@@ -5,6 +5,7 @@ from typing import Final
 from msgspec import Struct
 
 from wraft.core._checks import check_number
+from wraft.core._types import MAX_ITEMS
 from wraft.core.errors import InvalidConfig
 
 PROCESS: Final = 2
@@ -112,7 +113,7 @@ class Config(Struct, frozen=True, kw_only=True):
     """
 
     max_append_entries: int = 1024
-    """The maximum number of entries per message. Concurrent proposals share an entry."""
+    """The most entries per message, up to 8192. Concurrent proposals share an entry."""
     max_append_bytes: int = 64 * 1024
     """The maximum total size of the entries in a message. A larger entry is sent alone."""
     max_inflight_messages: int = 8
@@ -152,6 +153,8 @@ class Config(Struct, frozen=True, kw_only=True):
             raise self._error("election_timeout", f"{least}, ideally ten times")
         if self.quota_bytes > MAX_QUOTA:
             raise self._error("quota_bytes", f"at most {MAX_QUOTA}, which is 1 GiB")
+        if self.max_append_entries > MAX_ITEMS:
+            raise self._error("max_append_entries", f"at most {MAX_ITEMS}")
         if self.target_size % 2 == 0:
             raise self._error("target_size", "odd: one more voter adds no fault tolerance")
         if self.max_members < self.target_size:

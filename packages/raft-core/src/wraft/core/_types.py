@@ -19,6 +19,9 @@ MAX_NAME: Final = 128
 Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
 """An id or a name in a message, which the receiver may store or forward."""
 
+MAX_ITEMS: Final = 8192
+"""The longest list in a message that a keeper sends or receives."""
+
 MAX_METADATA_BYTES: Final = 96 * 1024
 """The maximum encoded size of the metadata, in addition to ``MAX_CONFIGURATION_BYTES``."""
 

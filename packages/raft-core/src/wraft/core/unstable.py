@@ -97,6 +97,7 @@ if TYPE_CHECKING:
     from wraft.core._wire.codec import (
         decode_any_message,
         decode_header,
+        decode_keeper_message,
         decode_message,
         encode_header,
         encode_message,
@@ -138,6 +139,7 @@ else:
         "_wire.codec": [
             "decode_any_message",
             "decode_header",
+            "decode_keeper_message",
             "decode_message",
             "encode_header",
             "encode_message",

@@ -269,3 +269,22 @@ def test_no_text_raises(text: str) -> None:
 def test_a_frame_that_would_keep_the_member_busy_is_ignored(frame: object) -> None:
     (action,) = make_joined().on_received(0.0, json.dumps(frame))
     assert isinstance(action, SignalIgnored)
+
+
+@pytest.mark.parametrize(
+    "text,allowed",
+    [
+        ('{"type": "pong"}', 20_000),
+        ("x", 20_000),
+        (json.dumps({"type": "joined", "member": OTHER}), 400),
+        (json.dumps({"type": "signal", "sender": OTHER, "body": "x" * 10**6}), 42),
+    ],
+    ids=["small", "invalid", "joined", "large"],
+)
+def test_an_introducer_that_floods_is_disconnected(text: str, allowed: int) -> None:
+    client = make()
+    client.on_opened()
+    client.on_received(0.0, WELCOME)
+    count = next(n for n in range(allowed + 1) if CLOSE in client.on_received(0.0, text))
+    assert count > 0.9 * allowed
+    assert client.tick(LOST_DELAY) == [OPEN]

@@ -23,8 +23,10 @@ from wraft.core._wire.messages import (
     AnyMessage,
     AppendEntries,
     DriverMessage,
+    FetchReply,
     ForwardReply,
     Header,
+    InstallSnapshot,
     Message,
     OperationReply,
     OperationStatus,
@@ -38,6 +40,11 @@ EMPTY_HEADER: Final = MESSAGE_VERSION + b"\x01\x90"
 _encode = msgspec.msgpack.Encoder().encode
 _decode_header = MsgpackDecoder(Header).decode
 _decoder: MsgpackDecoder[AnyMessage] = MsgpackDecoder(AnyMessage)
+_log_decoder: MsgpackDecoder[AnyMessage] = MsgpackDecoder(
+    AppendEntries | InstallSnapshot | FetchReply, max_values=2**16
+)
+_SMALL: Final = 1024
+"""Bytes. Between a member and a keeper, only messages with entries or a chunk are larger."""
 
 _MESSAGES: Final = tags_of(
     get_args(AnyMessage),
@@ -88,6 +95,16 @@ def decode_any_message(payload: bytes, start: int | None = None) -> AnyMessage:
         raise MalformedMessage(
             f"a message of {len(payload)} bytes cannot be decoded: {error}"
         ) from error
+
+
+def decode_keeper_message(payload: bytes) -> AnyMessage:
+    """Like ``decode_any_message``, but takes little time whatever a stranger has sent."""
+    if len(payload) <= _SMALL:
+        return decode_any_message(payload)
+    try:
+        return _log_decoder.decode(memoryview(payload)[header_size(payload) :])
+    except msgspec.DecodeError as error:
+        raise MalformedMessage(f"a message of {len(payload)} bytes is invalid: {error}") from error
 
 
 # --- headers --------------------------------------------------------------------------------------

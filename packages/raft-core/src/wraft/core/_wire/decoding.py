@@ -11,6 +11,7 @@ member, so that nobody looks for a fault in the network or the storage.
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import cached_property
+from math import inf
 from types import GenericAlias, NoneType, UnionType
 from typing import (
     Annotated,
@@ -49,15 +50,17 @@ DECODE_ERRORS: Final = (UnicodeError, RecursionError)
 class MsgpackDecoder(Generic[T]):
     """Like ``msgspec.msgpack.Decoder``, but safe for any input. Use it for ``Node.send_message``.
 
+    :param max_values: rejects data in which checking the depth would have to visit more values.
+        That takes long for data that does not match the type exactly
     :raises TypeError: msgspec cannot decode this type
     """
 
     @overload
-    def __init__(self, kind: type[T]) -> None: ...
+    def __init__(self, kind: type[T], *, max_values: float = inf) -> None: ...
     @overload
-    def __init__(self: "MsgpackDecoder[Any]", kind: Any) -> None: ...
-    def __init__(self, kind: Any) -> None:
-        self._kind = kind
+    def __init__(self: "MsgpackDecoder[Any]", kind: Any, *, max_values: float = inf) -> None: ...
+    def __init__(self, kind: Any, *, max_values: float = inf) -> None:
+        self._kind, self._max_values = kind, max_values
         self._decode: Callable[[bytes | memoryview], T] = _unchecked(kind)
 
     def decode(self, data: bytes | memoryview) -> T:
@@ -77,7 +80,7 @@ class MsgpackDecoder(Generic[T]):
                 pass
             else:
                 return
-        require_shallow(bytes(data))
+        require_shallow(bytes(data), self._max_values)
 
     @cached_property
     def _decode_exact(self) -> Callable[[bytes | memoryview], object] | None:
@@ -103,7 +106,9 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
     if kind in _FLAT or origin is Literal:
         return kind
     if origin is Annotated:
-        return _exact(arguments[0], above)
+        # Keep the bounds of collections, so that an oversized one is never built.
+        exact: Any = _exact(arguments[0], above)
+        return Annotated[(exact, *arguments[1:])] if get_origin(exact) else exact
     parts = tuple(_exact(argument, above) for argument in arguments)
     if origin in (tuple, list, set, frozenset, dict) and parts:
         return GenericAlias(origin, parts)
@@ -131,16 +136,18 @@ def _is_struct(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, Struct)
 
 
-def require_shallow(data: bytes) -> None:
-    """:raises msgspec.DecodeError: it is nested too deeply"""
-    if is_too_deep(data):
+def require_shallow(data: bytes, max_values: float = inf) -> None:
+    """:raises msgspec.DecodeError: it is nested too deeply, or has too many values to check"""
+    if is_too_deep(data, max_values=max_values):
         raise DecodeError(f"nested over {MAX_NESTING} levels")
 
 
-def is_too_deep(data: bytes, limit: int = MAX_NESTING) -> bool:
+def is_too_deep(data: bytes, limit: int = MAX_NESTING, max_values: float = inf) -> bool:
     """Whether msgpack data has more than ``limit`` levels.
 
     Invalid data is checked up to the first invalid byte, where a decoder stops as well.
+
+    :raises msgspec.DecodeError: the answer takes more than ``max_values`` steps
     """
     if len(data) - len(data.translate(None, _CONTAINERS)) <= limit:
         return False  # Too few bytes could start a level.
@@ -153,6 +160,8 @@ def is_too_deep(data: bytes, limit: int = MAX_NESTING) -> bool:
             if not missing:
                 return False
         missing[-1] -= 1
+        if (max_values := max_values - 1) < 0:
+            raise DecodeError("too many values")
         size, count, items = _TOKENS[data[place]]
         place += 1
         count += int.from_bytes(data[place : place + size], "big")

@@ -6,12 +6,13 @@ message does not name its sender: the transport knows it, and a peer could lie.
 """
 
 from collections.abc import Sequence
-from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
+from typing import Annotated, Final, Literal, Protocol, TypeAlias, TypeVar, final
 
 import msgspec
-from msgspec import Struct
+from msgspec import Meta, Struct
 
 from wraft.core._types import (
+    MAX_ITEMS,
     Count,
     Entry,
     FirstNumber,
@@ -24,6 +25,9 @@ from wraft.core._types import (
     Term,
 )
 from wraft.core._wire.decoding import MsgpackDecoder
+
+Entries: TypeAlias = Annotated[tuple[Entry, ...], Meta(max_length=MAX_ITEMS)]
+Digest: TypeAlias = Annotated[bytes, Meta(max_length=64)]
 
 # --- elections, entries, snapshots and reads ------------------------------------------------------
 
@@ -67,10 +71,10 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     prev_log_index: Index
     prev_log_term: Term
     commit_index: Index
-    entries: tuple[Entry, ...]
+    entries: Entries
     read_round: Count = 0
     idle: bool = False
-    lagging: tuple[NodeId, ...] = ()
+    lagging: Annotated[tuple[NodeId, ...], Meta(max_length=MAX_ITEMS)] = ()
 
 
 class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
@@ -108,7 +112,7 @@ class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
     last_index: FirstNumber
     last_term: Term
     size: Count
-    digest: bytes
+    digest: Digest
     offset: Count
     data: bytes
     read_round: Count = 0
@@ -123,7 +127,7 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
     """
 
     term: Term
-    digest: bytes
+    digest: Digest
     offset: Count
     probe: Count
     read_round: Count = 0
@@ -187,7 +191,7 @@ class FetchReply(Struct, frozen=True, array_like=True, tag=23):
     request: FetchLog
     after_term: Term | None
     commit_term: Term | None = None
-    entries: tuple[Entry, ...] = ()
+    entries: Entries = ()
     chunk: InstallSnapshot | None = None
     leader_silence: Count | None = None
     leader_is_idle: bool = False

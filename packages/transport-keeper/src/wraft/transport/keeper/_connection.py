@@ -31,8 +31,8 @@ from wraft.core.unstable import (
     Header,
     KeeperReply,
     KeeperRequest,
-    decode_any_message,
     decode_header,
+    decode_keeper_message,
     encode_header,
     encode_message,
 )
@@ -47,6 +47,7 @@ from wraft.transport.common import (
 )
 from wraft.transport.common.unstable.dialing import retry_delay
 from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
+from wraft.transport.common.unstable.time_share import LeakyBucket
 from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper._platform import Platform, Socket, Unsupported
 from wraft.transport.keeper._sealing import (
@@ -76,6 +77,8 @@ _ROUNDS_BETWEEN_PINGS: Final = 10
 _MAX_CHANGES: Final = 16
 """A connection is replaced after this many changes of `KeeperInfo`, other than its size. Each costs
 work and a line in the log, so a server must not cause them at its own pace."""
+_BURST: Final = 3.0
+"""Seconds of pauses that may be outstanding: see `KeeperConnection._throttle`."""
 
 _FORGED: Final = "forged"
 _NO_SPACE: Final = ("quota", "full")
@@ -169,11 +172,12 @@ class Owner:
     def on_reply(self, keeper: "KeeperConnection", payload: bytes, /) -> None:
         """Handle a reply for the core."""
 
-    async def on_relayed(self, keeper: "KeeperConnection", peer: str, data: bytes, /) -> None:
-        """Handle data that the keeper has relayed.
+    async def on_relayed(self, _keeper: "KeeperConnection", _peer: str, _data: bytes, /) -> bool:
+        """Handle data that the keeper has relayed. Return whether a member provably sent it.
 
         :raises Forged: it is not authentic
         """
+        return False
 
 
 class KeeperConnection:
@@ -214,6 +218,10 @@ class KeeperConnection:
         self._reported_at = 0.0
         self._match_index = self._changes = 0
         self._inquiries: dict[FetchLog, Header | None] = {}
+        self._unanswered = 0
+        self._unsolicited: tuple[float, int] | None = None
+        """The arrival time and size of the latest frame, unless it is exempt from `_throttle`."""
+        self._pauses = LeakyBucket()
 
     def start(self, member: str) -> None:
         self._task = asyncio.get_running_loop().create_task(self._run(member))
@@ -241,6 +249,7 @@ class KeeperConnection:
 
         async def seal() -> frames.Raft:
             sealed = await seal_request(self._log_key, header, request)
+            self._unanswered += 1
             return frames.Raft(keeper_id, encode_message(sealed, encode_header(header)))
 
         return self.enqueue(size, seal)
@@ -373,7 +382,7 @@ class KeeperConnection:
 
     async def _connect(self, member: str) -> None:
         """Make one connection, and use it until it ends."""
-        self._has_answered, self._changes = False, 0
+        self._has_answered, self._changes, self._unsolicited = False, 0, None
         async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
             signer = await signer_of(self._cluster_key, self._platform)
             view_key = await view_key_of(self._cluster_key, self._platform)
@@ -391,7 +400,7 @@ class KeeperConnection:
                 await self._use(socket)
 
     async def _use(self, socket: Socket) -> None:
-        self._liveness = self._new_liveness()
+        self._liveness, self._unanswered, self._unsolicited = self._new_liveness(), 0, None
         work = (self._read(socket), self._write(socket), self._watch())
         tasks = [asyncio.create_task(each) for each in work]
         try:
@@ -441,9 +450,12 @@ class KeeperConnection:
         while True:
             if self._changes > _MAX_CHANGES:
                 raise ConnectionError
-            frame = None
+            if self._unsolicited is not None:
+                await self._throttle(*self._unsolicited)
+            frame, data = None, await socket.receive()
+            self._unsolicited = time.monotonic(), len(data)
             with suppress(msgspec.DecodeError):
-                frame = frames.decode_keeper_frame(await socket.receive())
+                frame = frames.decode_keeper_frame(data)
             self._liveness.received = self._has_answered = True
             self.failure = ""
             if isinstance(frame, frames.Rejection):
@@ -453,6 +465,13 @@ class KeeperConnection:
             else:
                 self._report("invalid", f"{self.name} does not speak the keeper protocol.")
                 raise ConnectionError
+
+    async def _throttle(self, arrived_at: float, size: int) -> None:
+        """Limit the frames that a keeper can send at will to a tenth of the time, and 16 MiB/s."""
+        now = time.monotonic()
+        # The process may have been suspended meanwhile, so one frame never uses the whole burst.
+        seconds = min(10 * (now - arrived_at) + size / 2**24, _BURST / 2)
+        await asyncio.sleep(max(0, self._pauses.add(now, seconds) - _BURST))
 
     async def _read(self, socket: Socket) -> None:
         while True:
@@ -465,8 +484,11 @@ class KeeperConnection:
                         self._update()
                     case frames.Raft(keeper_id, payload) if keeper_id == self.info.keeper_id:
                         await self._on_reply(payload)
+                        if self._unanswered:
+                            self._unanswered, self._unsolicited = self._unanswered - 1, None
                     case frames.Relay(peer, data):
-                        await self._owner.on_relayed(self, peer, data)
+                        if await self._owner.on_relayed(self, peer, data):
+                            self._unsolicited = None
             except (Forged, MalformedMessage, UnsupportedVersion):
                 self._report_forgery()
 
@@ -495,7 +517,7 @@ class KeeperConnection:
             self._report("new-link", f"{self.name} says: {frames.NEW_LINK}")
 
     async def _on_reply(self, payload: bytes) -> None:
-        said, reply = decode_header(payload), decode_any_message(payload)
+        said, reply = decode_header(payload), decode_keeper_message(payload)
         if not isinstance(reply, KeeperReply):
             raise Forged  # The core would believe a message that only members may send.
         header = Header(*said.origin)

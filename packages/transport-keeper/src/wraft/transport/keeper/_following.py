@@ -26,8 +26,8 @@ from wraft.core.unstable import (
     Index,
     InstallSnapshot,
     Term,
-    decode_any_message,
     decode_header,
+    decode_keeper_message,
     is_quorum,
     log,
 )
@@ -178,7 +178,7 @@ class _Follower:
     async def _on_frame(self, keeper: _Keeper, socket: Socket, frame: frames.KeeperFrame) -> None:
         request = None
         if isinstance(frame, frames.Raft):
-            header, reply = decode_header(frame.payload), decode_any_message(frame.payload)
+            header, reply = decode_header(frame.payload), decode_keeper_message(frame.payload)
             opened = isinstance(reply, FetchReply) and await open_reply(
                 self._log_key, header, reply
             )

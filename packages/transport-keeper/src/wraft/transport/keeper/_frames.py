@@ -75,7 +75,7 @@ class Copy(Struct, frozen=True, array_like=True, tag=3):
     max_bytes: Count
     days: Count
     is_closed: bool = False
-    secret: bytes = b""
+    secret: Annotated[bytes, Meta(max_length=64)] = b""
 
 
 class Create(Struct, frozen=True, array_like=True, tag=4):
@@ -96,13 +96,13 @@ class Raft(Struct, frozen=True, array_like=True, tag=6):
     """
 
     keeper_id: KeeperId
-    payload: bytes
+    payload: Annotated[bytes, Meta(max_length=MAX_FRAME_BYTES)]
 
 
 class Peers(Struct, frozen=True, array_like=True, tag=7):
     """The other members in the room, each with a number that is new for each of its connections."""
 
-    members: dict[MemberId, Count]
+    members: Annotated[dict[MemberId, Count], Meta(max_length=1024)]
 
 
 class Relay(Struct, frozen=True, array_like=True, tag=8):
@@ -168,8 +168,8 @@ KeeperFrame: TypeAlias = Challenge | Copy | Raft | Peers | Relay | Rejection
 """What a keeper sends."""
 
 _encode: Final = msgspec.msgpack.Encoder().encode
-_member_frames: Final[MsgpackDecoder[MemberFrame]] = MsgpackDecoder(MemberFrame)
-_keeper_frames: Final[MsgpackDecoder[KeeperFrame]] = MsgpackDecoder(KeeperFrame)
+_member_frames: Final[MsgpackDecoder[MemberFrame]] = MsgpackDecoder(MemberFrame, max_values=4096)
+_keeper_frames: Final[MsgpackDecoder[KeeperFrame]] = MsgpackDecoder(KeeperFrame, max_values=4096)
 
 
 def encode_frame(frame: MemberFrame | KeeperFrame) -> bytes:

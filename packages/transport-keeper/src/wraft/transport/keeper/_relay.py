@@ -11,6 +11,7 @@ channel ends if it loses a frame, which makes it ordered and reliable, as `PeerP
 
 import os
 import time
+from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
@@ -38,6 +39,9 @@ _DATA: Final = b"\x03"
 _NONCE_BYTES: Final = 16
 _NUMBER_BYTES: Final = 12
 _TAG_BYTES: Final = 16
+_MAX_HANDSHAKES: Final = 64
+"""Offers sent or accepted per keeper and round, because a keeper can invent peers and offers. The
+others wait for a later round."""
 
 
 class RelayChannel:
@@ -149,6 +153,7 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         self._offers: dict[str, bytes] = {}
         self._was_unneeded: frozenset[str] = frozenset()
         self._rounds = 0
+        self._handshakes = Counter[KeeperConnection]()
 
     def update(self) -> None:
         """End the connections that have lost their route, and offer the missing ones."""
@@ -162,6 +167,7 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         """Run the periodic checks of all connections."""
         now = self._clock()
         self._rounds += 1
+        self._handshakes.clear()
         self._fence.tick(now)
         # Wait one round before closing an unneeded connection: messages may be in flight.
         before = self._was_unneeded
@@ -174,8 +180,8 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
                 channel.protocol.tick(now)
         self._offer(again=True)
 
-    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> None:
-        """Handle data that a keeper has relayed.
+    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> bool:
+        """Handle data that a keeper has relayed. Return whether a member provably sent it.
 
         :raises Forged: it is not authentic
         """
@@ -186,10 +192,15 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
                 if channel.peer != peer:
                     raise Forged
                 await channel.on_data(rest)
+                return True
         elif self.is_paused or peer not in keeper.peers:
-            return
+            return False
         elif kind == _OFFER and peer < self._member:
             channel = self.current.get(peer)
+            # One keeper must not end a connection that works through another.
+            is_elsewhere = channel and channel.protocol.connected and channel.keeper is not keeper
+            if is_elsewhere or not self._may_begin(keeper):
+                return False
             if channel is None or channel.peer_nonce != nonce:
                 channel = self._open(keeper, os.urandom(_NONCE_BYTES), peer, nonce)
             channel.keeper.send(frames.Relay(peer, _ACCEPT + nonce + channel.nonce))
@@ -197,6 +208,11 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         elif kind == _ACCEPT and self._offers.get(peer) == nonce and len(rest) == _NONCE_BYTES:
             del self._offers[peer]  # A nonce serves one channel.
             self._open(keeper, nonce, peer, rest).protocol.on_opened()
+        return False
+
+    def _may_begin(self, keeper: KeeperConnection) -> bool:
+        self._handshakes[keeper] += 1
+        return self._handshakes[keeper] <= _MAX_HANDSHAKES
 
     def _needs(self, peer: str) -> bool:
         return peer not in self.excluded and (self.needed is None or peer in self.needed)
@@ -212,9 +228,9 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         before = self._offers
         self._offers = {peer: before.get(peer) or os.urandom(_NONCE_BYTES) for peer in routes}
         for peer, keepers in routes.items():
-            if again or peer not in before:
-                offer = frames.Relay(peer, _OFFER + self._offers[peer])
-                keepers[self._rounds % len(keepers)].send(offer)
+            keeper = keepers[self._rounds % len(keepers)]
+            if (again or peer not in before) and self._may_begin(keeper):
+                keeper.send(frames.Relay(peer, _OFFER + self._offers[peer]))
 
     def _open(
         self, keeper: KeeperConnection, nonce: bytes, peer: str, peer_nonce: bytes

@@ -434,9 +434,8 @@ class _Mesh(Owner):
         if self.copies.get(keeper_id) is keeper:
             self.callbacks.deliver(keeper_id, payload)
 
-    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> None:
-        if not self.callbacks.stopped:
-            await self.relay.on_relayed(keeper, peer, data)
+    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> bool:
+        return not self.callbacks.stopped and await self.relay.on_relayed(keeper, peer, data)
 
     def on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
         self.relay.yield_to(own, newer, self.close)

@@ -74,8 +74,9 @@ _SCRIPT: Final = """(() => {
         opened: change(),
         async take() {
           while (!unread.length && socket.readyState === WebSocket.OPEN) await change();
-          size = 0;
-          return unread.splice(0);
+          const taken = unread.splice(0, 64);  // Python converts them without a pause.
+          for (const data of taken) size -= data.byteLength + 100;
+          return taken;
         },
       };
     },

@@ -155,7 +155,7 @@ class TokenAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     verdict: Verdict
     member: MemberId | None = None
     """With `ACCEPTED`."""
-    book: dict[MemberId, Addresses] = {}
+    book: Annotated[dict[MemberId, Addresses], msgspec.Meta(max_length=1024)] = {}
     """With `UNAVAILABLE`: where the client can try next."""
 
 

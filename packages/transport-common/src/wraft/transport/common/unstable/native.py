@@ -1,26 +1,60 @@
 """Encryption and WebSockets in a process. Needs the extra `wraft-transport-common[native]`."""
 
 import logging
+import time
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, Final
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from websockets.asyncio.client import connect
+from websockets.asyncio.client import ClientConnection, connect
+from websockets.frames import Frame, Opcode
+from websockets.protocol import Event
 
 from wraft.transport.common.unstable.cipher import Item
 from wraft.transport.common.unstable.dialing import loopback_address
+from wraft.transport.common.unstable.time_share import LeakyBucket
 
 # At level DEBUG the library logs every frame, but tokens and signals must not get into a log.
 _logger = logging.getLogger("wraft.transport.websockets")
 _logger.setLevel(logging.WARNING)
+
+_SLICE: Final = 16 * 1024
+_TINY_PER_SECOND: Final = 4096
+
+
+class _Connection(ClientConnection):
+    """Disconnects a server that floods it with tiny frames.
+
+    The library parses all that has arrived in one go, which can take a second, and its caller never
+    sees pings and fragments.
+    """
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self._tiny_frames = LeakyBucket()
+
+    def data_received(self, data: bytes) -> None:
+        for start in range(0, len(data), _SLICE):
+            if not start or not self.transport.is_closing():
+                super().data_received(data[start : start + _SLICE])
+
+    def process_event(self, event: Event) -> None:
+        if isinstance(event, Frame) and len(event.data) < 1024:
+            is_message = event.fin and event.opcode in (Opcode.TEXT, Opcode.BINARY)
+            is_tiny = len(event.data) < 32 or not is_message
+            if is_tiny and self._tiny_frames.add(time.monotonic(), 1 / _TINY_PER_SECOND) > 1:
+                self.transport.abort()
+                return
+        super().process_event(event)
 
 
 def connect_websocket(url: str, **options: Any) -> connect:
     """Like `websockets.connect`, but uncompressed, and the caller must send its own pings."""
     if host := loopback_address(url):
         options |= {"host": host, "proxy": None}
-    return connect(url, compression=None, ping_interval=None, logger=_logger, **options)
+    options |= {"create_connection": _Connection, "logger": _logger}
+    return connect(url, compression=None, ping_interval=None, **options)
 
 
 class NativeCipher:

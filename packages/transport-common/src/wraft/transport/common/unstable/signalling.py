@@ -9,13 +9,15 @@ from wraft.transport.common.unstable.member_id import MemberId
 PROTOCOL = 1
 """The version of the introducer's protocol."""
 
+_Text = Annotated[str, msgspec.Meta(max_length=2048)]
+
 
 class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
     """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
 
-    urls: str | Annotated[list[str], msgspec.Meta(max_length=64)]
-    username: str | None = None
-    credential: str | None = None
+    urls: _Text | Annotated[list[_Text], msgspec.Meta(max_length=64)]
+    username: _Text | None = None
+    credential: _Text | None = None
 
     def is_relay(self) -> bool:
         """Whether it is a TURN server."""
@@ -50,7 +52,7 @@ class Left(msgspec.Struct, frozen=True, tag_field="type", tag="left"):
     """Another member left the room, because it `left`, was `lost` or was `replaced`."""
 
     member: MemberId
-    reason: str
+    reason: Annotated[str, msgspec.Meta(max_length=64)]
 
 
 class RelayedSignal(msgspec.Struct, frozen=True, tag_field="type", tag="signal"):

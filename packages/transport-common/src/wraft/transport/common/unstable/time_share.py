@@ -1,6 +1,7 @@
 """Keeps one client from monopolizing the event loop, on which heartbeats and writes depend."""
 
 import asyncio
+import math
 import time
 from typing import Final
 
@@ -10,6 +11,18 @@ _SHORT: Final = 0.001
 """Shorter pieces are ordinary requests, whose throughput a full pause would halve."""
 _MAX_PAUSE: Final = 1.0
 """A process that was suspended in the middle of some work must not pause for as long again."""
+
+
+class LeakyBucket:
+    """Measures how far a sender is ahead of its allowed rate."""
+
+    def __init__(self) -> None:
+        self._empty_at = -math.inf
+
+    def add(self, now: float, seconds: float) -> float:
+        """Add what may happen once in `seconds`. Return the seconds until the bucket is empty."""
+        self._empty_at = max(self._empty_at, now) + seconds
+        return self._empty_at - now
 
 
 class TimeShare:

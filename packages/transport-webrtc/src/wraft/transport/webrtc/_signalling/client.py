@@ -11,7 +11,14 @@ import msgspec
 
 from wraft.transport.common.unstable.dialing import retry_delay
 from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
-from wraft.transport.common.unstable.signalling import PROTOCOL, Rejection, ServerFrame, Welcome
+from wraft.transport.common.unstable.signalling import (
+    PROTOCOL,
+    Joined,
+    Rejection,
+    ServerFrame,
+    Welcome,
+)
+from wraft.transport.common.unstable.time_share import LeakyBucket
 from wraft.transport.webrtc._events import (
     IntroducerChanged,
     IntroducerRejected,
@@ -44,6 +51,9 @@ REFUSED_DELAY = 60.0
 """Seconds before retrying after a rejection, for example because the room is full."""
 RESET_BACKOFF_AFTER = 10.0
 """After these seconds in the room, earlier failures are forgotten."""
+_BURST = 40.0
+"""An introducer is disconnected when it is this many seconds ahead of its allowed rate: 500 frames,
+1 MiB or 10 new members a second. Each new member costs an attempt to connect."""
 
 _UNREACHABLE = (
     "The introducer cannot be reached; trying again. Existing connections are not affected."
@@ -100,6 +110,7 @@ class IntroducerClient:
         self._failures = 0
         self._first_delay = FIRST_DELAY
         self._joined_at = 0.0
+        self._received = LeakyBucket()
 
     def connect(self) -> None:
         """Begin an attempt. The owner calls this once."""
@@ -155,6 +166,10 @@ class IntroducerClient:
 
     def on_received(self, text: str) -> None:
         """Handle a frame from the introducer, ignoring it if it is invalid."""
+        if self._received.add(self._clock(), 1 / 500 + len(text) / 2**20) > _BURST:
+            self._emit(SignalIgnored("introducer", "too many frames"))
+            self.on_closed()
+            return
         try:
             frame = self._read(text)
         except (ValueError, msgspec.DecodeError) as error:
@@ -168,6 +183,8 @@ class IntroducerClient:
                 self._phase, self.deadline = _Phase.JOINED, now + PING_INTERVAL
                 self._liveness = Liveness(now, interval=PING_INTERVAL, dead_after=2 * PING_INTERVAL)
                 self._set_state(IntroducerState.JOINED)
+            elif isinstance(frame, Joined):
+                self._received.add(self._clock(), 1 / 10)
             self._liveness.received = True
             self._on_frame(self, frame)
         self._schedule()

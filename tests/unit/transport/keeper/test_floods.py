@@ -1,0 +1,164 @@
+"""A server without a vote cannot keep a member busy, whatever it sends."""
+
+import asyncio
+import os
+from collections.abc import AsyncIterator, Callable, Iterable
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from itertools import count
+
+import msgspec
+import pytest
+from msgspec.structs import replace
+from websockets.asyncio.server import ServerConnection, serve
+from websockets.exceptions import ConnectionClosed
+from websockets.frames import Frame, Opcode
+
+from tests.unit.core.test_keepers import Items
+from tests.unit.transport.keeper.keepers import SETTINGS, Endpoint, Room, id_of
+from tests.waiting import eventually
+from wraft.core import Config, Node
+from wraft.core._wire import decoding
+from wraft.core._wire.codec import EMPTY_HEADER, decode_keeper_message
+from wraft.core.errors import MalformedMessage
+from wraft.core.memory import MemoryStorage
+from wraft.transport.common import CombinedTransport, Kind, new_key
+from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper.native import NativeKeeperTransport
+from wraft.transport.tcp import TcpTransport
+
+pytestmark = pytest.mark.real_clock
+
+NO_COPY = frames.Copy(None, 0, 0, 0)
+PADDING = [()] * 4_000_000
+"""A field of a newer version, which a decoder skips only after it has checked its depth."""
+
+
+def wire(*messages: object) -> bytes:
+    encoded = (Frame(Opcode.BINARY, msgspec.msgpack.encode(message)) for message in messages)
+    return b"".join(frame.serialize(mask=False) for frame in encoded)
+
+
+def crowd(prefix: str, size: int = 1000) -> frames.Peers:
+    return frames.Peers({f"{prefix}{number:x}": 0 for number in range(size)})
+
+
+def offers(peers: Iterable[str]) -> list[frames.Relay]:
+    return [frames.Relay(peer, b"\x01" + os.urandom(16)) for peer in peers]
+
+
+FLOODS: dict[str, Callable[[], bytes]] = {
+    "one large room": lambda: wire(crowd("z", 500_000)),
+    "changing rooms": lambda: wire(crowd("y"), crowd("z")) * 10,
+    "offers": lambda: wire(crowd("0"), *offers([*crowd("0").members] * 5)),
+    "stray data": lambda: wire(frames.Relay("0", b"\x03" + bytes(50))) * 10_000,
+    "copies": lambda: wire(NO_COPY) * 50_000,
+    "unknown fields": lambda: wire([7, {}, PADDING]),
+    "pings": lambda: Frame(Opcode.PING, b"").serialize(mask=False) * 200_000,
+}
+
+
+@asynccontextmanager
+async def flooding(flood: bytes, has_begun: asyncio.Event) -> AsyncIterator[str]:
+    """Run a server that repeats these bytes after `has_begun`, and return its address."""
+
+    async def handle(websocket: ServerConnection) -> None:
+        with suppress(ConnectionClosed, OSError):
+            await websocket.send(frames.encode_frame(frames.Challenge(bytes(32))))
+            await websocket.recv()
+            await websocket.send(frames.encode_frame(NO_COPY))
+            await has_begun.wait()
+            websocket.transport.pause_reading()  # Only the members are to be busy.
+            while not websocket.transport.is_closing():
+                if not websocket.transport.get_write_buffer_size():
+                    websocket.transport.write(flood)
+                await asyncio.sleep(0.01)
+
+    async with serve(handle, "127.0.0.1", 0, compression=None) as server:
+        yield f"ws://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}"
+        for websocket in server.connections:
+            websocket.transport.abort()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("flood", FLOODS)
+async def test_a_flood_does_not_stop_a_devices_only_cluster(flood: str) -> None:
+    key, has_begun = new_key(kind=Kind.DEVICES), asyncio.Event()
+    nodes, join = list[Node[Items]](), list[str]()
+    async with AsyncExitStack() as stack:
+        url = await stack.enter_async_context(flooding(FLOODS[flood](), has_begun))
+        for name in "ann", "bob", "eve":
+            tcp = TcpTransport(key, listen="127.0.0.1:0", join=join)
+            node = Node(
+                Items(),
+                node_id=id_of(name),
+                storage=MemoryStorage(),
+                transport=CombinedTransport(tcp, NativeKeeperTransport(key, url)),
+                config=Config(),
+                bootstrap=not nodes,
+            )
+            nodes.append(await stack.enter_async_context(node))
+            join = [f"127.0.0.1:{tcp.port}"]
+        await eventually(lambda: all(len(node.status().voters) == 3 for node in nodes))
+        has_begun.set()
+        for number in range(20):
+            await asyncio.sleep(0.05)
+            assert len(await nodes[number % 3].propose("milk")) == number + 1
+
+
+@pytest.mark.parametrize("prefix", ["0", "z"], ids=["accepted", "offered"])
+async def test_a_keeper_starts_few_handshakes_in_a_round(room: Room, prefix: str) -> None:
+    keeper = await room.add_keeper()
+    settings = replace(SETTINGS, ping_interval=3600)
+    async with Endpoint("bob", room.transport(settings=settings)) as bob:
+        await eventually(lambda: bob.transport.keepers[0].connected)
+        [link] = keeper.links
+        for number in range(3):
+            peers = crowd(f"{prefix}{number}", 100)
+            for frame in peers, *offers(peers.members), frames.Copy(None, 0, 0, days=number + 1):
+                link.outgoing.put_nowait(msgspec.msgpack.encode(frame))
+        await eventually(lambda: bob.transport.keepers[0].days == 3)
+    await eventually(lambda: not keeper.links)
+    relayed = [frames.decode_member_frame(data) for data in keeper.traffic if data[1] == 8]
+    assert len({frame.peer for frame in relayed if isinstance(frame, frames.Relay)}) == 64
+
+
+async def test_a_keeper_cannot_end_a_connection_through_another_one(room: Room) -> None:
+    await room.add_keeper()
+    liar = await room.add_keeper()
+    liar.tamper = lambda frame: [] if isinstance(frame, frames.Relay) else [frame]
+    async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
+        await ann.meet(bob)
+        await eventually(lambda: bob.transport._mesh.keepers[1].peers)
+        channel = bob.transport._mesh.relay.current[ann.id]
+        for link in liar.links:
+            for frame in *offers([ann.id]), frames.Rejection("", "done"):
+                link.outgoing.put_nowait(msgspec.msgpack.encode(frame))
+        await eventually(lambda: bob.transport.keepers[1].error)
+        assert channel.protocol.connected
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        [2, 1, True, False, False, PADDING],
+        [23, 1, 1, 1, 1, [22, 0], 0, 0, [], None, 0, False, PADDING],
+        [23, 1, 1, 1, 1, [22, 0], 0, 0, [[1, 1, 1, b""]] * 500_000],
+        [3, 1, 1, 1, 1, [], 0, False, [""] * 500_000],
+        [5, [[1, b""]] * 500_000],
+    ],
+    ids=["vote", "unknown field", "entries", "lagging", "message between members"],
+)
+def test_a_payload_with_too_many_values_is_rejected_early(
+    message: object, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    steps, tokens = count(), decoding._TOKENS
+
+    class Counting:
+        def __getitem__(self, first: int) -> tuple[int, int, int]:
+            next(steps)
+            return tokens[first]
+
+    monkeypatch.setattr(decoding, "_TOKENS", Counting())
+    with pytest.raises(MalformedMessage):
+        decode_keeper_message(EMPTY_HEADER + msgspec.msgpack.encode(message))
+    assert next(steps) <= 2**16
