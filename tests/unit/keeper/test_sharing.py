@@ -121,3 +121,10 @@ async def test_an_operator_lists_and_deletes_copies_while_the_keeper_runs(
 def test_a_mistyped_folder_gets_no_database(tmp_path: Path) -> None:
     assert main(["keeper", "list", str(tmp_path)]) == 2
     assert [*tmp_path.iterdir()] == []
+
+
+async def test_other_users_cannot_read_the_database_in_an_existing_folder(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        files = [tmp_path / f"keeper.sqlite3{end}" for end in ("", "-wal", "-shm")]
+        assert [file.stat().st_mode & 0o777 for file in files] == [0o600] * 3

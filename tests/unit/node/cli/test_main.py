@@ -139,6 +139,16 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"token {KEY}",
         f"get a --timeout {KEY}",
         f"introducer --token-secret-file {KEY}",
+        f"introducer --token-secret {KEY * 2}",
+        f"introducer {KEY * 2}",
+        f"introducer --stun-url turn://ann:{KEY[:16]}@example.org",
+        f"keeper list {KEY}",
+        f"doctor --listen {KEY}",
+        f"doctor --keeper ws://127.0.0.1:9/keeper/v1?token={KEY}",
+        f"web dev {KEY}",
+        f"web serve {KEY}",
+        f"web build x --out x --introducer https://example.org/v1?token={KEY[:16]}",
+        KEY,
     ],
 )
 def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(

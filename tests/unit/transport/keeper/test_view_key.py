@@ -4,9 +4,11 @@ import hmac
 
 import pytest
 
+from wraft.cli.unstable.options import hide_secrets
 from wraft.transport.common import InvalidInvitationError, ViewKey
-from wraft.transport.common.unstable.cluster_key import hide_keys, parse_invitation
+from wraft.transport.common.unstable.cluster_key import parse_invitation, room_id
 from wraft.transport.keeper import view_key_of
+from wraft.transport.keeper._frames import room_of
 from wraft.transport.keeper._sealing import signer_of
 from wraft.transport.keeper.native import NativePlatform
 
@@ -20,6 +22,13 @@ async def test_it_has_only_a_derived_secret_and_the_public_key() -> None:
     extracted = hmac.digest(bytes(32), bytes.fromhex(KEY), "sha256")  # RFC 5869
     assert view.secret == hmac.digest(extracted, b"wraft view secret 1\1", "sha256")[:16]
     assert view.public_key == (await signer_of(KEY, NativePlatform())).public_key
+
+
+async def test_no_part_of_it_leads_to_the_room_of_the_members() -> None:
+    view = await view_key_of(KEY, NativePlatform())
+    known = view.secret + view.public_key
+    rooms = {room_id(known[start : start + 16].hex()) for start in range(len(known) - 15)}
+    assert room_id(KEY) not in {*rooms, room_of(view.public_key)}
 
 
 @pytest.mark.parametrize("text", [str(VIEW), LINK, LINK.upper(), f"Look: <{LINK}>."])
@@ -41,6 +50,6 @@ def test_no_part_of_it_is_taken_for_a_cluster_key() -> None:
 
 
 def test_it_reaches_no_log() -> None:
-    assert hide_keys(f"bad: {LINK}") == "bad: https://example.org/todo/?shared#<a key>/"
-    assert hide_keys(str(VIEW)[:40]) == "<a key>"
+    assert hide_secrets(f"bad: {LINK}") == "bad: https://example.org/todo/?shared#<a secret>/"
+    assert hide_secrets(str(VIEW)[:40]) == "<a secret>"
     assert repr(VIEW) == "ViewKey(...)"

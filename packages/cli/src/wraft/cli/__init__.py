@@ -1,6 +1,7 @@
 """The `wraft` command. To start quickly, it imports only the subcommand that is being run."""
 
 import gc
+import io
 import os
 import sys
 from collections.abc import Sequence
@@ -9,6 +10,8 @@ from pkgutil import resolve_name
 from typing import Any, Final
 
 import click
+
+from wraft.cli.unstable.options import hide_secrets
 
 
 class Lazy(click.Command):
@@ -111,7 +114,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         return int(_root.main(arguments, "wraft", standalone_mode=False) or 0)
     except click.ClickException as error:
-        error.show()
+        error.show(message := io.StringIO())
+        sys.stderr.write(hide_secrets(message.getvalue()))
         return error.exit_code
     except click.Abort:  # Ctrl-C
         return 130

@@ -17,7 +17,15 @@ import click
 import msgspec
 
 from wraft.cli.unstable.open_files import OpenFileReports, raise_file_limit
-from wraft.cli.unstable.options import PORT, Command, Decorator, combine, log_level_option, option
+from wraft.cli.unstable.options import (
+    PORT,
+    Command,
+    Decorator,
+    combine,
+    hide_secrets,
+    log_level_option,
+    option,
+)
 from wraft.introducer._client_address import THIS_MACHINE, parse_network
 from wraft.introducer._clients import BACKLOG
 from wraft.introducer._handshake import (
@@ -63,7 +71,7 @@ def run(program: str, options: Options, on_started: Callable[[Server], None]) ->
     try:
         asyncio.run(_run(options, on_started))
     except OSError as error:
-        print(f"{program}: {_explain(error, options)}", file=sys.stderr)
+        print(f"{program}: {hide_secrets(_explain(error, options))}", file=sys.stderr)
         return 1
     except KeeperError as error:
         print(f"{program}: {error}", file=sys.stderr)

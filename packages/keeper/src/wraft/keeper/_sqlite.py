@@ -31,6 +31,8 @@ class SqliteDatabase:
         try:
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
             self._check_log()
+            with contextlib.suppress(FileExistsError):  # SQLite gives its other files this mode.
+                (folder / FILE_NAME).touch(0o600, exist_ok=False)
             self._connection = sqlite3.connect(
                 folder / FILE_NAME, timeout=_LOCK_SECONDS, isolation_level=None
             )

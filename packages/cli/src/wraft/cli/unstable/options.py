@@ -12,6 +12,18 @@ Decorator: TypeAlias = Callable[[Callable[..., Any]], Callable[..., Any]]
 PORT: Final = click.IntRange(0, 65535)
 _SEVERAL: Final = " ..."
 _NEGATIVE_NUMBER: Final = re.compile(r"-[\d.]+")
+_SECRET: Final = re.compile(
+    r"wraft_[0-9a-f_]{20,}"  # a client token
+    r"|view[a-z2-7]{26,}"  # a view key, whose secret comes first
+    r"|(?<![0-9a-f])(?<!sha256:)[0-9a-f]{32,}"  # a cluster key, or a secret of the introducer
+    r"|(?<=token=)[\w.-]+|(?<=:)[^\s:/@]+(?=@)",  # a token or password in a URL
+    re.IGNORECASE,
+)
+
+
+def hide_secrets(text: str) -> str:
+    """Redact anything that looks like a key or a token, for messages that echo arguments."""
+    return _SECRET.sub("<a secret>", text)
 
 
 def option(usage: str, description: str, *names: str, **settings: Any) -> Decorator:

@@ -83,7 +83,11 @@ def _addresses(text: str) -> tuple[str, ...]:
     "quota, initially 64MiB)",
     type=_quota,
 )
-@option("--listen HOST:PORT", f"where to listen for TCP (default with --join: {DEFAULT_LISTEN})")
+@option(
+    "--listen HOST:PORT",
+    f"where to listen for TCP (default with --join: {DEFAULT_LISTEN})",
+    type=lambda text: str(parse_address(text, listen=True)),
+)
 @option(
     "--join HOST:PORT,...",
     "the addresses of other members. One reachable address is enough to discover the "

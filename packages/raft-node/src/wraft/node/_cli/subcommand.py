@@ -12,7 +12,7 @@ from typing import Any, Final
 import click
 import msgspec
 
-from wraft.cli.unstable.options import Command, Decorator, combine, option
+from wraft.cli.unstable.options import Command, Decorator, combine, hide_secrets, option
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.unstable import MAX_COUNT, printable
@@ -21,7 +21,7 @@ from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import InvalidInvitationError, is_member_name
 from wraft.transport.common.unstable.client_token import ClientToken
-from wraft.transport.common.unstable.cluster_key import hide_keys, parse_keys
+from wraft.transport.common.unstable.cluster_key import parse_keys
 from wraft.transport.common.unstable.member_id import NAME_DESCRIPTION
 
 EXIT_CODES: Final = (
@@ -57,15 +57,6 @@ class Options(msgspec.Struct, frozen=True):
     timeout: float = REQUEST_TIMEOUT
 
 
-@contextmanager
-def _hiding_keys() -> Iterator[None]:
-    """Redact cluster keys from click's error messages, which echo invalid arguments."""
-    try:
-        yield
-    except click.UsageError as error:
-        raise click.UsageError(hide_keys(error.format_message()), error.ctx) from None
-
-
 class Subcommand(Command):
     """Calls its function with `Options` and its other parameters, and turns errors into exit codes.
 
@@ -79,10 +70,6 @@ class Subcommand(Command):
         super().__init__(epilog=EXIT_CODES, **settings)
         self._run = callback
         self._writes = writes
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        with _hiding_keys():
-            return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> int | None:
         own = dict(ctx.params)
@@ -113,14 +100,10 @@ class Subcommands(click.Group):
 
     command_class = Subcommand
 
-    def invoke(self, ctx: click.Context) -> Any:
-        with _hiding_keys():
-            return super().invoke(ctx)
-
 
 def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
     if code in {ExitCode.USAGE, ExitCode.NOT_RUNNING}:  # These echo arguments.
-        message = hide_keys(message)
+        message = hide_secrets(message)
     if as_json:
         value = {"error": name_of_error(error), "message": message, "exit": int(code)}
         write_notice(msgspec.json.encode(value).decode())

@@ -15,7 +15,7 @@ from typing import Any, Final
 import click
 
 from wraft.cli import Lazy
-from wraft.cli.unstable.options import PORT, Command, option
+from wraft.cli.unstable.options import PORT, Command, hide_secrets, option
 from wraft.web._tools.builder import BuildError
 
 
@@ -32,7 +32,7 @@ class _Group(click.Group):
                 f"the package {error.name} is missing. In the folder from which you installed "
                 'WRaft, run: pip install -c wraft-packages.txt "wraft-web[dev]"'
             )
-        print(f"wraft web: {message}", file=sys.stderr)
+        print(f"wraft web: {hide_secrets(message)}", file=sys.stderr)
         return 1
 
 

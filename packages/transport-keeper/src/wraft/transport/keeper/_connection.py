@@ -82,7 +82,8 @@ _BURST: Final = 3.0
 
 _FORGED: Final = "forged"
 _NO_SPACE: Final = ("quota", "full")
-_ADDRESS: Final = re.compile(r"wss?://[^\s/#?@]+(/[^\s#]*)?")
+_ADDRESS: Final = re.compile(r"(?!.*[?&]token=)wss?://[^\s/#?@]+(/[^\s#]*)?")
+"""Addresses are logged, so they must not contain a password or a token."""
 
 _log = logging.getLogger("wraft.transport.keeper")
 

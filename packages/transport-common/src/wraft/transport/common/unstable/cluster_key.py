@@ -178,12 +178,6 @@ def cluster_name(key: str) -> str:
     return room_id(key)[:16]
 
 
-def hide_keys(text: str) -> str:
-    """Redact anything that looks like a key or a token, for logs and terminals."""
-    text = re.sub("wraft_[0-9a-f_]{20,}", "<a token>", text)
-    return _KEY_IN_TEXT.sub("<a key>", VIEW_KEY_IN_TEXT.sub("<a key>", text))
-
-
 def unescape(link: str) -> str:
     """Undo percent-encoding, which messaging apps and mail filters apply up to twice."""
     return unquote(unquote(link))
