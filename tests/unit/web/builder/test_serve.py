@@ -37,6 +37,13 @@ FILES = (
     "static/0123456789ab/ticker.js",
     "static/0123456789ab/icon.svg",
 )
+FOREIGN_HOSTS = ("evil.example:8000", "localhost.evil.example", "127.0.0.1.example", "xlocalhost")
+UPGRADE = {
+    "Connection": "Upgrade",
+    "Upgrade": "websocket",
+    "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
+    "Sec-WebSocket-Version": "13",
+}
 
 
 @pytest.fixture
@@ -89,6 +96,12 @@ def test_files_have_their_type_and_cache_headers(
     assert response.headers.get_content_type() == kind
     assert response.headers["Cache-Control"] == cache
     assert response.headers["X-Content-Type-Options"] == "nosniff"
+
+
+def test_no_other_origin_can_frame_a_page(port: int) -> None:
+    """A sibling subdomain is same-site, so its frame would get the stored lists."""
+    response, _ = ask(port, "/todo/")
+    assert response.headers["Content-Security-Policy"] == "frame-ancestors 'self'"
 
 
 def test_a_file_is_sent_again_only_if_it_has_changed(port: int, site: Path) -> None:
@@ -284,13 +297,26 @@ async def test_on_this_machine_pages_find_three_hosts_and_the_keeper(site: Path)
             ask(port, f"{path}?shared%23SECRET/")
 
 
+def test_without_a_domain_a_foreign_host_gets_nothing(site: Path) -> None:
+    """Any site can point its own name at this machine (DNS rebinding)."""
+    with command(site, "--keep", str(site.parent / "kept")) as (port, _):
+        for path, status in ("/", 200), ("/healthz", 200), ("/v1", 101), ("/keeper/v1", 101):
+            for host in "localhost", "A.b.localhost:1", "127.0.0.1:8000", "[::1]:8000":
+                assert ask(port, path, Host=host, **UPGRADE)[0].status == status
+            for host in FOREIGN_HOSTS:
+                assert ask(port, path, Host=host, **UPGRADE)[0].status == 403
+
+
 def test_a_site_keeps_the_servers_that_it_names(site: Path) -> None:
     own = {"introducer": "wss://other.example/v1", "keepers": ["wss://other.example/keeper/v1"]}
     (site / "site.json").write_text(json.dumps(own))
     options = ("--domain", "a.example", "--keep", str(site.parent / "kept"))
     with command(site, *options) as (port, link):
         assert link == "https://a.example/"
-        assert json.loads(ask(port, "/site.json")[1]) == {**own, "hosts": ["a.example"]}
+        assert json.loads(ask(port, "/site.json", Host="a.example")[1]) == {
+            **own,
+            "hosts": ["a.example"],
+        }
 
 
 @pytest.mark.parametrize(

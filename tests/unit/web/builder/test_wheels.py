@@ -1,6 +1,7 @@
 """Collecting the wheels of a page, and its lock file."""
 
 import shutil
+import subprocess
 import tomllib
 import zipfile
 from collections.abc import Iterator
@@ -170,3 +171,29 @@ def test_a_failed_build_is_reported_and_leaves_no_wheel(build: Build, make_app: 
     ):
         build.collect("tiny", tiny=folder)
     assert list(build.pyodide.cache.rglob("tiny*.whl")) == []
+
+
+@pytest.mark.parametrize("repository", [None, "apps/tiny", ".", "ignores the app"])
+def test_hidden_and_ignored_files_are_left_out(
+    build: Build, make_app: MakeApp, tmp_path: Path, repository: str | None
+) -> None:
+    def contents() -> dict[str, bytes]:
+        with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+            return {name: wheel.read(name) for name in wheel.namelist()}
+
+    app = make_app(pyproject=ALONE)
+    if repository == "ignores the app":
+        (tmp_path / ".gitignore").write_text("apps/\n")
+        repository = "."
+    if repository:
+        subprocess.run(["git", "init", "--quiet", tmp_path / repository], check=True)
+    (app / "src/tiny/.aws").mkdir()
+    for name in ".env", ".aws/credentials", "local.py":
+        (app / "src/tiny" / name).write_text("SECRET = 1")
+    assert [name for name, data in contents().items() if b"SECRET" in data] == ["tiny/local.py"]
+    assert any("tiny/.env" in line for line in build.said)
+
+    (app / "src/tiny/.gitignore").write_text("local.py\n")  # hatchling reads only the top one
+    files = contents()
+    assert "tiny/page.py" in files
+    assert not any(b"SECRET" in data or b"local.py" in data for data in files.values())

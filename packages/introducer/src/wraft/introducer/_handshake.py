@@ -26,6 +26,8 @@ Download = AsyncGenerator[bytes, None]
 Site = Callable[[Request], Download]
 
 _ORIGIN: Final = re.compile(r"[a-z][a-z0-9+.-]*://([a-z0-9._~-]+|\[[0-9a-f:.]+\])(:[0-9]+)?")
+_LOCAL_HOST: Final = re.compile(r"(([\w.-]+\.)?localhost|[0-9.]+|\[[0-9a-f:.]+\])(:[0-9]+)?")
+"""Hosts that no other site can point at this machine (DNS rebinding)."""
 _DEFAULT_PORTS: Final = {"https": ":443", "http": ":80"}
 
 
@@ -92,6 +94,7 @@ class Handshake:
     :param pages: makes the status page of each path
     :param origins: see `parse_origin`; None allows all
     :param site: answers the requests for all other paths
+    :param is_local: reject each request whose `Host` is a name outside `localhost`
     """
 
     def __init__(
@@ -104,6 +107,7 @@ class Handshake:
         token_secret: str,
         with_keeper: bool,
         site: Site | None = None,
+        is_local: bool = False,
     ) -> None:
         self._introducer = introducer
         self._pages = pages
@@ -112,6 +116,7 @@ class Handshake:
         self._token_secret = token_secret
         self._with_keeper = with_keeper
         self._site = site
+        self._is_local = is_local
         self._has_warned = False
 
     def may_connect(self, peer: str, now: float) -> bool:
@@ -124,8 +129,14 @@ class Handshake:
             return True  # the request tells whose connection it is
         return self._introducer.may_connect(self._addresses.find(peer, ()), now)
 
-    def answer(self, peer: str, request: Request, now: float) -> Response | Download | Visitor:
+    def answer(self, peer: str, request: Request, now: float) -> Response | Download | Visitor:  # noqa: PLR0911  one for each answer
         """Return a page, or a `Visitor` if a WebSocket should open. See `may_connect`."""
+        hosts = map(str.lower, request.headers.get_all("Host"))
+        if self._is_local and not all(map(_LOCAL_HOST.fullmatch, hosts)):
+            return self._reject(
+                http.HTTPStatus.FORBIDDEN,
+                "Open this site at localhost. Other host names need `wraft web serve --domain`.\n",
+            )
         forwarded = request.headers.get_all(HEADER)
         address = self._addresses.find(peer, forwarded)
         if forwarded and not self._addresses.is_proxy(peer):

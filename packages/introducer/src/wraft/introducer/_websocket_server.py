@@ -71,6 +71,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     log_clients: bool = False
     keeping: Keeping | None = None
     site: Site | None = None
+    is_local: bool = False
 
     def __repr__(self) -> str:
         # Without the secret, which must not get into a log.
@@ -141,6 +142,7 @@ class Server:
             token_secret=settings.token_secret,
             with_keeper=settings.keeping is not None,
             site=settings.site,
+            is_local=settings.is_local,
         )
         self._clients: Clients
         self._keeper: KeeperServer | None = None
@@ -269,6 +271,7 @@ def serve(
     keep: str = "",
     keep_hosts: Sequence[str] = (),
     site: Site | None = None,
+    is_local: bool = False,
 ) -> Server:
     """Run an introducer: `async with introducer.serve() as server: ...`.
 
@@ -287,6 +290,7 @@ def serve(
     :param keep: also run a keeper, with its database in this directory; see `--keep`
     :param keep_hosts: the host names at which members reach the keeper; see `--keep-host`
     :param site: for `wraft web`; yields the HTTP response to a request for any other path
+    :param is_local: reject requests for host names outside `localhost`, to prevent DNS rebinding
     :raises TypeError: an argument has the wrong type.
     :raises ValueError: the port is out of range, the secret is too short, or an origin, proxy or
         host name is malformed.
@@ -320,5 +324,6 @@ def serve(
         log_clients=log_clients,
         keeping=Keeping(location=keep, hosts=hosts) if keep else None,
         site=site,
+        is_local=is_local,
     )
     return Server((host, port), settings)

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
+import subprocess
 import sys
+import tempfile
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
@@ -162,12 +165,38 @@ def sources(root: Path) -> dict[str, Path]:
 def files_of(folder: Path) -> Iterator[Path]:
     """Yield the files that a project's wheel is made of, in the same order on every machine."""
     yield folder / "pyproject.toml"
-    for extra in ("README.md", "LICENSE"):
+    for extra in ("README.md", "LICENSE", ".gitignore"):
         if (folder / extra).is_file():
             yield folder / extra
     for path in sorted((folder / "src").rglob("*")):
-        if path.is_file() and "__pycache__" not in path.parts:
+        name = path.relative_to(folder).as_posix()
+        if path.is_file() and "__pycache__" not in path.parts and not is_hidden(name):
             yield path
+
+
+def is_hidden(name: str) -> bool:
+    """Whether a part of a relative path begins with a dot, as in `.env`."""
+    return "/." in f"/{name}"
+
+
+def ignored_by_git(folder: Path) -> set[Path]:
+    """Return the files in a project's `src` that git ignores, or none if git is not installed."""
+
+    def git(*arguments: str) -> subprocess.CompletedProcess[bytes]:
+        return subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
+
+    if shutil.which("git") is None:
+        return set()
+    with tempfile.TemporaryDirectory() as scratch:
+        options = []
+        if git("check-ignore", "pyproject.toml").returncode != 1:
+            # The project belongs to no repository, but its .gitignore files still apply.
+            git("init", "--bare", scratch)
+            options = [f"--git-dir={scratch}", "--work-tree=."]
+        found = git(
+            *options, "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "src"
+        )
+    return {folder / os.fsdecode(name) for name in found.stdout.split(b"\0") if name}
 
 
 def _read_pyproject(folder: Path) -> dict[str, Any]:

@@ -56,6 +56,7 @@ class Site:
     :param files: in-memory files by path, which take precedence over those in the folder
     :param hosts: replaces `hosts` in `site.json`, unless it is empty
     :param has_keeper: add this server's keeper to `site.json` if that lists no keepers
+    :param parent: another origin that may show the pages in a frame
     """
 
     def __init__(
@@ -65,15 +66,18 @@ class Site:
         hosts: Sequence[str] = (),
         *,
         has_keeper: bool = False,
+        parent: str = "",
     ) -> None:
         self._folder = folder
         self._files = files
         self._hosts = hosts
         self._has_keeper = has_keeper
+        self._policy = f"frame-ancestors 'self' {parent}".strip()
 
     async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
         """Yield the response in pieces."""
         status, headers, body = self._find(request)
+        headers["Content-Security-Policy"] = self._policy
         with body:
             if status is not HTTPStatus.NOT_MODIFIED:
                 headers["Content-Length"] = str(body.seek(0, os.SEEK_END))
@@ -194,7 +198,7 @@ def serve(folder: Path, domain: Sequence[str], **given: Any) -> int:
         given["keep_host"] = (*names, *given["keep_host"])
     options = cli.read_options(given)
     site = Site(folder, {}, domain or _LOCAL_HOSTS, has_keeper=bool(given["keep"]))
-    options = replace(options, settings=replace(options.settings, site=site))
+    options = replace(options, settings=replace(options.settings, site=site, is_local=not domain))
     return cli.run("wraft web", options, partial(_announce, folder, domain))
 
 

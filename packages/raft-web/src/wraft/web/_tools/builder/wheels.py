@@ -8,6 +8,7 @@ come from an index, and the lock file records their versions and hashes.
 from __future__ import annotations
 
 import hashlib
+import io
 import json
 import os
 import re
@@ -17,7 +18,7 @@ import sys
 import tempfile
 import zipfile
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from importlib.metadata import Distribution, distributions
+from importlib.metadata import Distribution, PathDistribution, distributions
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
@@ -28,7 +29,7 @@ from uv import find_uv_bin
 
 from wraft.core.unstable import RELEASES
 from wraft.web._tools.builder import BuildError
-from wraft.web._tools.builder.project import files_of
+from wraft.web._tools.builder.project import files_of, ignored_by_git, is_hidden
 from wraft.web._tools.builder.pyodide import Pyodide
 
 LOCK: Final = "wraft.lock"
@@ -256,8 +257,21 @@ class Wheelhouse:
         def build(into: Path) -> None:
             self._pyodide.say(f"building the wheel of {name}")
             _build_wheel(name, place, into)
+            (wheel,) = into.glob("*.whl")
+            root = zipfile.Path(io.BytesIO(wheel.read_bytes()))
+            found = PathDistribution(
+                next(one for one in root.iterdir() if ".dist-info" in one.name)
+            )
+            packed = _files(found)
+            private = [one for one in packed if is_hidden(one) or place / "src" / one in ignored]
+            if private:
+                self._pyodide.say(f"leaving out hidden or git-ignored files: {', '.join(private)}")
+                wheel.unlink()
+                _packer(found, {one: packed[one] for one in packed if one not in private})(into)
 
-        files = {path.relative_to(place).as_posix(): path.read_bytes() for path in files_of(place)}
+        ignored = ignored_by_git(place)
+        public = (path for path in files_of(place) if path not in ignored)
+        files = {path.relative_to(place).as_posix(): path.read_bytes() for path in public}
         return self._cached(name, _digest(files), build)
 
     def _cached(self, name: str, digest: str, write: Callable[[Path], None]) -> Path:

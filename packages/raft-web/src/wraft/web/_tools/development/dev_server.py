@@ -29,7 +29,14 @@ from websockets.http11 import Request
 from wraft.introducer import Server, serve
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files
-from wraft.web._tools.builder.project import App, default_cache, files_of, find_root, read_app
+from wraft.web._tools.builder.project import (
+    App,
+    default_cache,
+    files_of,
+    find_root,
+    ignored_by_git,
+    read_app,
+)
 from wraft.web._tools.builder.serve import Site, free_port, response_head
 from wraft.web._tools.builder.site import Options, build
 
@@ -89,7 +96,8 @@ class DevSite:
         :raises BuildError: it cannot be built
         """
         self._seen = self._scan()
-        self._project = (self._path / "pyproject.toml").read_bytes()
+        with suppress(FileNotFoundError):  # `read_app` explains it
+            self._project = (self._path / "pyproject.toml").read_bytes()
         self.app = read_app(self._path)
         digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
         self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
@@ -123,7 +131,8 @@ class DevSite:
 
     def _update(self) -> None:
         """Serve the sources as they are now, unless they have a syntax error."""
-        sources = {path: path.read_bytes() for path in self._seen if path.is_file()}
+        public = sorted(self._seen.keys() - ignored_by_git(self._path))
+        sources = {path: path.read_bytes() for path in public if path.is_file()}
         error = self._find_syntax_error(sources)
         if error is not None:
             self.revision = msgspec.structs.replace(self.revision, error=error)
@@ -214,9 +223,10 @@ def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
     if request.path == "/dev/events":
         return _events(site)
     host = urlsplit(f"//{request.headers.get('Host', '')}")
+    windows = f"http://{_SITE}:{host.port or 80}"
     if urlsplit(request.path).path == "/" and host.hostname != _SITE:
-        return _redirect(f"http://{_SITE}:{host.port or 80}/")
-    return Site(site.folder, site.files, _HOSTS)(request)
+        return _redirect(f"{windows}/")
+    return Site(site.folder, site.files, _HOSTS, parent=windows)(request)
 
 
 async def _redirect(url: str) -> AsyncGenerator[bytes, None]:
@@ -254,7 +264,8 @@ async def serve_app(
     port = free_port() if port is None else port
     async with AsyncExitStack() as stack:
         try:
-            server = await stack.enter_async_context(serve(port=port, site=partial(_answer, site)))
+            server = serve(port=port, site=partial(_answer, site), is_local=True)
+            await stack.enter_async_context(server)
         except OSError as error:
             raise BuildError(f"{error.strerror}: choose another port with --port") from None
         windows = f"http://{_SITE}:{server.port}/"

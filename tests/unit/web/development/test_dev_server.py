@@ -1,0 +1,55 @@
+"""What `wraft web dev` exposes, and to whom."""
+
+import re
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.unit.web.builder.test_serve import FOREIGN_HOSTS, UPGRADE, ask
+from tools.harness.repository import ROOT
+from wraft.web._tools.cli import create_app
+
+pytestmark = pytest.mark.nightly
+
+
+@pytest.fixture(scope="module")
+def port(tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
+    app: Path = tmp_path_factory.mktemp("dev") / "groceries"
+    create_app(app)
+    (app / ".gitignore").write_text("*.key\n")
+    for name in ".env", "groceries/.env", "groceries/cluster.key":
+        (app / "src" / name).write_text("TOP SECRET")
+    (app / "src/groceries/words.txt").write_text("public words")
+    command = [sys.executable, "-m", "wraft", "web", "dev", str(app), "--no-open", "--port", "0"]
+    # The repository has a cache of wheels.
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            assert process.stdout is not None
+            links = (re.search(r"localhost:(\d+)/", line) for line in process.stdout)
+            yield int(next(filter(None, links))[1])
+        finally:
+            process.send_signal(signal.SIGINT)
+            process.communicate(timeout=60)
+
+
+def test_hidden_and_ignored_files_are_not_served(port: int) -> None:
+    archive = ask(port, "/dev/app.bin")[1]
+    assert b"public words" in archive
+    assert b"TOP SECRET" not in archive
+
+
+@pytest.mark.parametrize("host", FOREIGN_HOSTS)
+def test_a_foreign_host_gets_nothing(port: int, host: str) -> None:
+    for path in "/", "/dev/app.bin", "/dev/events", "/healthz":
+        assert ask(port, path, "HEAD", Host=host)[0].status == 403, path
+    assert ask(port, "/v1", Host=host, **UPGRADE)[0].status == 403
+
+
+def test_only_the_page_with_three_windows_can_frame_the_app(port: int) -> None:
+    response, _ = ask(port, "/groceries/", Host=f"window0.wraft-web.localhost:{port}")
+    policy = f"frame-ancestors 'self' http://wraft-web.localhost:{port}"
+    assert response.headers["Content-Security-Policy"] == policy
