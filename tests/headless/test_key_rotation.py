@@ -124,3 +124,21 @@ def test_a_member_that_was_away_is_told_what_to_do(new_cluster: Cluster) -> None
     assert "accepts two cluster keys" in away.log
     restart(away, new)
     assert (away.run("get", "colour"), away.node_id) == ("red\n", node_id)
+
+
+@only_tcp
+def test_a_thief_in_the_cluster_does_not_receive_the_new_key(new_cluster: Cluster) -> None:
+    _, both, new = key_files(new_cluster)
+    a = new_cluster.start_single("a")
+    restart(a, both)
+    thief = new_cluster.member("thief", "--target-size", "1")
+    thief.start()
+    a.run("token create", "--name", "app", "--read", "a/", "--out", new.with_name("app.token"))
+    a.run("put", "colour", "crimson")
+    assert thief.run("get", "colour") == "crimson\n"
+    thief.stop()
+    stored = b"".join(file.read_bytes() for file in thief.directory.rglob("*") if file.is_file())
+    key = new.read_text().strip()
+    assert b"crimson" in stored, "so a search can find something"
+    assert key.encode() not in stored
+    assert bytes.fromhex(key) not in stored

@@ -20,6 +20,19 @@ OURS = {
 CONSTRAINTS = "wraft-packages.txt"
 IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport-webrtc"}
 ARCHITECTURE = ROOT / "docs/project/architecture.md"
+THREAT_MODEL = "docs/explanation/threat_model.md"
+PROMISE = re.compile(
+    r"\b(cannot|can't|never|neither|unable|impossible|no(body|thing| \w+| \w+ \w+) can"
+    r"|contains no|not contain|stores nothing|locks (\w+ \w+ )?out)\b",
+    re.IGNORECASE,
+)
+NOT_PROMISES = (
+    "a voter that it cannot reach",
+    "a write that was never committed",
+    "as text, never as HTML",
+    "A page cannot prevent this",
+)
+"""Phrases of the threat model that match `PROMISE`, but limit no attacker."""
 TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
 
 each_document = pytest.mark.parametrize(
@@ -187,11 +200,30 @@ def test_the_readme_deploys_as_the_hosting_guide_does() -> None:
     assert [line for line in block.splitlines() if f" {line}\n" not in guide] == []
 
 
-def test_each_guarantee_names_a_test_that_exists() -> None:
-    lines = (ROOT / "docs/reference/guarantees.md").read_text().splitlines()
-    rows = [line for line in lines if line.startswith("| ") and not line.startswith("| promise ")]
+def promises(document: str) -> list[str]:
+    """The rows of the tables that have the column "promise"."""
+    tables = re.findall(
+        r"^\| promise .*\n.*\n((?:\|.*\n)+)", (ROOT / document).read_text(), re.MULTILINE
+    )
+    return "".join(tables).splitlines()
+
+
+@pytest.mark.parametrize("document", ["docs/reference/guarantees.md", THREAT_MODEL])
+def test_each_promise_names_a_test_that_exists(document: str) -> None:
+    rows = promises(document)
     assert rows
     for row in rows:
         named = re.search(r"\| `(tests/\S+/test_\w+\.py)` `(test_\w+)` \|$", row)
         assert named, row
         assert named[2] in definitions(ROOT / named[1]), row
+
+
+def test_each_promise_of_the_threat_model_is_quoted_in_its_table_of_tests() -> None:
+    text = " ".join((ROOT / THREAT_MODEL).read_text().partition("\n## Tests\n")[0].split())
+    quotes = [row.split('"')[1] for row in promises(THREAT_MODEL)]
+    quoted: set[int] = set()
+    for quote in (*quotes, *NOT_PROMISES):
+        assert text.count(quote) == 1, f"{quote!r} must occur once in the text"
+        quoted.update(range(text.index(quote), text.index(quote) + len(quote)))
+    untested = [one.start() for one in PROMISE.finditer(text) if one.start() not in quoted]
+    assert [text[start : start + 60] for start in untested] == []

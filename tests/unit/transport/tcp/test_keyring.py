@@ -1,5 +1,6 @@
 """A transport has two cluster keys while the key is changed."""
 
+import ssl
 from typing import Any
 from unittest.mock import Mock
 
@@ -32,6 +33,26 @@ async def test_a_member_with_both_keys_connects_to_one_with_either(
     two = await start(2, key=second, join=one.address)
     await connected(one, two)
     await check_messages(one, two)
+
+
+@pytest.mark.parametrize("thief_dials", [True, False])
+async def test_a_peer_with_the_old_key_is_not_sent_the_new_one(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch, thief_dials: bool
+) -> None:
+    plaintext, write = bytearray(), ssl.SSLObject.write
+
+    def record(self: ssl.SSLObject, data: bytes) -> int:
+        plaintext.extend(data)
+        return write(self, data)
+
+    monkeypatch.setattr(ssl.SSLObject, "write", record)
+    one = await start(1, key=BOTH if thief_dials else KEY)
+    two = await start(2, key=KEY if thief_dials else BOTH, join=one.address)
+    await connected(one, two)
+    await check_messages(one, two)
+    assert one.address.encode() in plaintext, "so a search can find something"
+    assert NEW.encode() not in plaintext
+    assert bytes.fromhex(NEW) not in plaintext
 
 
 async def test_two_keys_admit_no_third(start: StartMember) -> None:

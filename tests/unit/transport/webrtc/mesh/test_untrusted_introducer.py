@@ -160,7 +160,35 @@ def test_repeated_signals_end_no_link(restarted: str) -> None:
     check_messages(one, two)
 
 
-def test_the_introducer_does_not_learn_the_cluster_key() -> None:
+@pytest.mark.parametrize("victim,peer", [(ONE, TWO), (TWO, ONE)])
+def test_no_single_frame_ends_a_connection(victim: str, peer: str) -> None:
+    welcome = {"type": "welcome", "protocol": 1, "member": victim, "limits": {}, "ice_servers": []}
+    frames: list[object] = [
+        *({"type": "joined", "member": name} for name in (peer, victim)),
+        *(
+            {"type": "left", "member": name, "reason": reason}
+            for name in (peer, victim)
+            for reason in ("left", "lost", "replaced")
+        ),
+        *({**welcome, "members": names} for names in ([], [peer], [victim])),
+        *(
+            {"type": "refused", "code": code, "message": "!", "fatal": True}
+            for code in ("replaced", "bad_token", "room_full", "other")
+        ),
+        {"type": "signal", "sender": peer, "body": {"kind": "gone"}},
+        {"type": "unknown"},
+        None,
+    ]
+    for frame in frames:
+        network = SimulatedNetwork()
+        members = {member.member: member for member in connect(network, ONE, TWO)}
+        members[victim].socket.deliver(frame)
+        network.clock.run_for(100)
+        assert members[ONE].losses() == members[TWO].losses() == [], frame
+        check_messages(*members.values())
+
+
+def test_the_introducer_gets_neither_the_cluster_key_nor_data() -> None:
     network = SimulatedNetwork()
     key = "0123456789abcdef" * 2
     frames: list[str] = []
@@ -175,3 +203,6 @@ def test_the_introducer_does_not_learn_the_cluster_key() -> None:
     network.clock.wait_for(lambda: all_connected(members), within=5)
     assert len(frames) > 4
     assert not any(key in text for text in frames)
+    before = list(frames)
+    check_messages(*members)
+    assert frames == before
