@@ -374,6 +374,20 @@ MUTANTS: tuple[Mutant, ...] = (
         "kind or Kind.KEPT",
     ),
     Mutant(
+        "a proof of succession is valid in any list",
+        "test_a_list_made_without_the_old_key_is_offered_nothing",
+        "web/_shell/new_link.py",
+        'key_bytes(key), b"wraft link proof',
+        'b"", b"wraft link proof',
+    ),
+    Mutant(
+        "a visit counts as using a list",
+        "test_only_a_change_by_the_user_counts_as_using_a_list",
+        "web/_shell/session.py",
+        "save_bookmark(title=title)",
+        "save_bookmark(title=title, used=1)",
+    ),
+    Mutant(
         "a second new link forgets the first old copy",
         "test_the_keeper_follows_also_if_it_is_away_at_first",
         "web/_shell/new_link.py",

@@ -24,6 +24,10 @@ from tests.product.world import Connectivity, Element
 from tools.harness.browsers import launch_options
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.site import build_site
+from wraft.core import Viewer
+from wraft.transport.common import ViewKey
+from wraft.transport.keeper import follow
+from wraft.transport.keeper.native import NativePlatform
 
 _LOOK = """() => (document.documentElement?.dataset.raft ?? "loading") !== "loading"
     && JSON.stringify(describe(document.body))"""
@@ -177,6 +181,9 @@ class ChromiumWorld:
         url = self.process.url
         running = bot.run(introducer=url, keeper=url.replace("/v1", "/keeper/v1"))
         self._bots.append(asyncio.create_task(running))
+
+    async def follow(self, viewer: Viewer[Any], key: ViewKey) -> None:
+        await follow(viewer, key, [self.process.url.replace("/v1", "/keeper/v1")], NativePlatform())
 
     async def stop_bot(self, *, kill: bool = False) -> None:
         """It runs in this process, so it always stops cleanly."""

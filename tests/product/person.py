@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, TypeVar
 
 from tests.product.oracle import BrokenPromise, Row, rows_of, saved_facts
@@ -282,6 +283,45 @@ class Person:
             await self._story.check_on_server(saved_facts(page), self.key)
         elif "Any one can be closed" in page.text_of("saving") and self._story.is_calm:
             await self._story.check_survives_without(self)
+
+    # --- other sites, which can redirect to any address -------------------------------------------
+
+    async def do_lure(self, number: int) -> None:
+        """Visit a list that claims to succeed this person's. It must be offered nothing."""
+        async with self._strangers_list(has_view_link=bool(number % 2)) as (_, page):
+            for offer in page.all("left-behind") + page.all("old-version"):
+                raise BrokenPromise("private", f"a stranger's list is offered: {offer.text}")
+
+    async def do_plant(self, number: int) -> None:
+        """Visit a stranger's list or a new one. The app's address must not lead there later."""
+        if number < 2:
+            async with self._strangers_list(has_view_link=False) as (planted, _):
+                pass
+        else:
+            planted, _ = await self._glimpse(("#new-kept", "#new-devices")[number % 2])
+        if planted and planted == (await self._glimpse(""))[0]:
+            raise BrokenPromise("private", "the app opens a list that was only visited")
+
+    @asynccontextmanager
+    async def _strangers_list(self, *, has_view_link: bool) -> AsyncIterator[tuple[str, Element]]:
+        victim = self.key or self._story.keys[-1]
+        stranger = await self._story.start_stranger(victim, has_view_link=has_view_link)
+        try:
+            yield await self._glimpse(f"?shared&owner#{stranger.key}/")
+        finally:
+            stranger.may_leave.set()
+
+    async def _glimpse(self, address: str) -> tuple[str, Element]:
+        """Open an address, touch nothing, and close it. Returns the key and the page shown."""
+        await self.do_close(0)
+        self._is_visiting = True
+        try:
+            await self.device.open(address)
+            await self._story.wait(3)
+            return self._key_shown(), await self.look()
+        finally:
+            await self.do_close(0)
+            self._is_visiting = False
 
     # --- the device -------------------------------------------------------------------------------
 

@@ -25,6 +25,7 @@ FEATURES = {
     "clock": "skew",
     "links": "A.link A.kind own+link own+kind follow old",
     "forks": "A.link own+offline+wait+wait+force+add+link+add online follow old",
+    "strangers": "lure lure add+lure offline+add+close+online+lure own+link+wait+lure1 plant plant",
     "copies": "export version view",
     "recovery": "wait+force offline+wait+wait+force+add online remove answer",
     "claims": "add+trust wait+wait+trust",

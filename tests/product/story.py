@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import io
 import re
 import shutil
@@ -17,6 +18,7 @@ from tests.product.bot import Bot, new_disk
 from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
+from tests.product.stranger import Stranger
 from tests.product.versions import (
     BROKEN,
     CLEANED,
@@ -34,6 +36,7 @@ from tests.product.versions import (
 )
 from tests.product.world import Connectivity, Device, DishonestWorld, Element, World
 from wraft import cli
+from wraft.core import Viewer
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import Kind
 from wraft.transport.common.unstable.cluster_key import kind_of
@@ -294,6 +297,18 @@ class Story:
     async def add_viewer(self, address: str, key: str) -> None:
         self._viewers.append((self.world.new_device(), key))
         await self._viewers[-1][0].open(address)
+
+    async def start_stranger(self, victim: str, *, has_view_link: bool) -> Stranger:
+        version = versions_of(self._plan.app)[self._deployed]
+        viewer = Viewer(version.make_state())
+        if has_view_link:
+            key = await view_key_of(victim, NativePlatform())
+            following = asyncio.create_task(self.world.follow(viewer, key))
+            await self.wait(_PAUSE)
+            following.cancel()
+        stranger = Stranger(version, victim, viewer.configuration.metadata_by_name)
+        self.world.start_bot(stranger)
+        return stranger
 
     # --- promises that need an experiment ---------------------------------------------------------
 

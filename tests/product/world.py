@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, runtime_checkable
 if TYPE_CHECKING:
     from tests.product.bot import Bot
     from tests.product.versions import Version
+    from wraft.core import Viewer
+    from wraft.transport.common import ViewKey
 
 Connectivity = Literal["online", "offline", "slow", "dead", "deaf"]
 """A dead network drops everything without telling the browser. A deaf one can only send."""
@@ -119,6 +121,9 @@ class World(Protocol):
     async def wait(self, seconds: float) -> None: ...
     def deploy(self, version: Version) -> None: ...
     def start_bot(self, bot: Bot) -> None: ...
+
+    async def follow(self, viewer: Viewer[Any], key: ViewKey) -> None:
+        """Follow the keeper with a view-only link, until cancelled."""
 
     async def stop_bot(self, *, kill: bool = False) -> None:
         """Stop the bot, if one is running."""

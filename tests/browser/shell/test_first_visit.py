@@ -273,6 +273,52 @@ def test_what_was_submitted_for_a_new_list_goes_into_no_other(
         assert "private" not in page.evaluate("JSON.stringify(localStorage)")
 
 
+def test_visiting_a_link_does_not_change_where_the_next_items_go(
+    profile: BrowserContext, browser: Browser, folder: Path, introducer: IntroducerProcess
+) -> None:
+    with (
+        host(folder, introducer=introducer.page_url) as (address, _),
+        browser.new_context() as other,
+        profile.new_page() as page,
+    ):
+        other.set_default_timeout(TIMEOUT)
+        mine, theirs = TodoWindow(page), TodoWindow(other.new_page())
+        theirs.page.goto(address, wait_until="commit")
+        wait_for(theirs.page, "running")
+        link = theirs.page.evaluate("location.href")
+
+        def visit(url: str) -> None:
+            page.goto("about:blank")
+            page.goto(url, wait_until="commit")
+            wait_for(page, "running")
+
+        visit(address)
+        mine.add("milk")
+        expect(mine.pending).to_have_count(0)
+        visit(f"{address}#new-devices")
+        visit(link)
+        page.goto("about:blank")
+        with python_held(page):
+            page.goto(address, wait_until="commit")
+            type_early(page, "private", "")
+        wait_for(page, "running")
+        expect(mine.labels).to_have_text(["milk", "private"])
+
+        visit(link)  # After a change there, the page asks, and takes no text before that.
+        mine.add("hello")
+        expect(theirs.labels).to_have_text(["hello"])
+        page.goto("about:blank")
+        with python_held(page):
+            page.goto(address, wait_until="domcontentloaded")
+            page.evaluate("lastViewShown")
+            expect(mine.new_todo).to_have_count(0)
+        expect(page.get_by_role("listitem").first).to_contain_text("From a link that you opened")
+        page.get_by_test_id("continue").first.click()
+        wait_for(page, "running")
+        visit(address)
+        expect(mine.labels).to_have_text(["hello"])
+
+
 def test_a_link_shows_the_view_within_100_kb_and_keeps_what_is_typed_until_the_list_is_here(
     profile: BrowserContext, folder: Path, introducer: IntroducerProcess
 ) -> None:

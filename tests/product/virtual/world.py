@@ -12,11 +12,17 @@ from tests.product.bot import Bot
 from tests.product.plans import APPS, Plan
 from tests.product.versions import FIRST, Version, versions_of
 from tests.product.virtual import browser
-from tests.product.virtual.network import VirtualKeeperTransport, VirtualServer, VirtualTransport
+from tests.product.virtual.network import (
+    VirtualKeeperTransport,
+    VirtualPlatform,
+    VirtualServer,
+    VirtualTransport,
+)
 from tests.product.virtual.processes import CURRENT, RANDOM
 from tools.harness.repository import ROOT
-from wraft.core import RaftError
-from wraft.transport.common import CombinedTransport
+from wraft.core import RaftError, Viewer
+from wraft.transport.common import CombinedTransport, ViewKey
+from wraft.transport.keeper import follow
 
 browser.install()
 _SETTINGS: dict[str, dict[str, Any]] = {
@@ -70,6 +76,9 @@ class VirtualWorld:
         process = browser.AppProcess(CURRENT.get().machine, bot.version)
         task = process.call(asyncio.create_task, bot.run(transport=transport))
         self._bots.append((process, task))
+
+    async def follow(self, viewer: Viewer[Any], key: ViewKey) -> None:
+        await follow(viewer, key, ["wss://example.org/keeper/v1"], VirtualPlatform())
 
     async def stop_bot(self, *, kill: bool = False) -> None:
         while self._bots:

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.browser import Add, Browser
+from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Refused, name_of
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import IntroducerRejected, NotAuthenticated
@@ -201,6 +201,19 @@ async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browse
     assert last_bookmark(other.area, "counter") is not None
     other.runner.stop()
     await task
+
+
+async def test_only_a_change_by_the_user_counts_as_using_a_list(devices: Devices) -> None:
+    stranger, visitor = await devices.add(bootstrap=True), await devices.add()
+    await stranger.app.member.propose(Add(1))
+    visitor.page.window.document.title = "Buy milk"
+    for is_touched in False, True:
+        visitor.page.window.navigator.userActivation = SimpleNamespace(hasBeenActive=is_touched)
+        await visitor.app.member.propose(Add(1))
+        await devices.reload(visitor)
+        bookmark = last_bookmark(visitor.area, "counter")
+        assert bookmark is not None
+        assert (bool(bookmark.used), bookmark.is_chosen) == (is_touched, False)
 
 
 async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:

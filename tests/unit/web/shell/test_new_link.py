@@ -14,11 +14,12 @@ from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
 from wraft.core.errors import StorageInUse
+from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, Kind, new_key
-from wraft.transport.common.unstable.cluster_key import durability_of
+from wraft.transport.common.unstable.cluster_key import cluster_name, durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell import lost_majority, new_link
-from wraft.web._shell.new_link import NewLink
+from wraft.web._shell.new_link import EARLIER, NewLink
 from wraft.web._shell.storage.cluster_store import last_bookmark
 
 
@@ -58,6 +59,7 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     devices.key = new_key(durability)
     eve, ann, bob = await meet(devices, 3)  # The one who is shut out leads.
     founder = ann.app.member.me
+    ann.store.note_use(is_chosen=True)
     make_link(ann)
     await ann.until(lambda: ann.app.member.status.closed)
     ann.app.member.propose(Add(1))
@@ -88,6 +90,52 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     ann.page.click("open-new-link")
     await devices.restarts(ann)
     await has_total(ann, 10)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("claim", ["room id", "copied proof"])
+async def test_a_list_made_without_the_old_key_is_offered_nothing(
+    devices: Devices, claim: str
+) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(bob)
+    make_link(ann)
+    await devices.restarts(ann)
+    seen = {
+        "room id": f"{cluster_name(devices.key)}:nobody".encode(),
+        "copied proof": ann.session.node.admin.metadata[EARLIER],  # Viewers can read it.
+    }
+    await devices.reload(bob)
+    bob.app.member.propose(Add(1))
+    devices.key, devices.network = new_key(), MemoryNetwork()
+    eve = await devices.add(bootstrap=True)
+    await eve.session.node.admin.set_metadata({EARLIER: seen[claim]})
+    for one in ann, bob:
+        await devices.open(one, eve.key)
+        await has_total(one, 0)
+        await one.session.new_link._tasks["adopt"]
+        one.page.flush()
+        assert not any(map(one.page.is_shown, ("left-behind", "old-version")))
+        assert not one.app.member.is_owner
+
+
+@pytest.mark.slow
+async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(
+    devices: Devices,
+) -> None:
+    ann, bob = await meet(devices, 2)
+    devices.network.disconnect(ann.session.node.node_id, bob.session.node.node_id)
+    bob.app.member.propose(Add(1))
+    make_link(ann)
+    await devices.restarts(ann)
+    devices.key, devices.network = ann.key, ann.network
+    cat = await devices.add(as_owner=True)
+    await cat.click("invite", "new-link", "make-link")
+    await devices.restarts(cat)
+    await devices.open(bob, cat.key)
+    await bob.shows("left-behind", "everybody who has this link will see them")
+    await bob.click("add-old-version")
+    await bob.shows("question-text", "Everybody who has this link will see")
 
 
 @pytest.mark.slow

@@ -49,7 +49,7 @@ class Opened:
         storage.append(b"record", lambda _: None, sync=True)
         await storage.close()
         if used is not None:
-            store.save_bookmark(used)
+            store.save_bookmark(used=used, is_chosen=True)
         return key
 
     async def show(self) -> list[str]:
@@ -134,7 +134,7 @@ async def test_stored_clusters_can_be_continued(opened: Opened) -> None:
     await opened.store(Durability.DISK)
     key = await opened.store(Durability.BROWSER, used=5.0)
     first, second = await opened.show()
-    assert first.startswith("counter Last opened 5")
+    assert first.startswith("counter Last used 5")
     assert first.endswith("saved in the browser Open ✕")
     assert "Its link opens it" in second
     await opened.click("continue")
@@ -165,7 +165,7 @@ async def test_one_stored_cluster_can_be_deleted(opened: Opened) -> None:
     opened.page.click("confirm")
     await opened.page.finish()
     (left,) = await opened.show()
-    assert left.startswith("counter Last opened 1")
+    assert left.startswith("counter Last used 1")
 
 
 async def test_a_cluster_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:

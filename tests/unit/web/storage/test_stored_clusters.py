@@ -41,7 +41,7 @@ class Browser:
             await turns()
         await storage.close()
         if used is not None:
-            store.save_bookmark(used)
+            store.save_bookmark(used=used)
         return store.name
 
     async def clusters(self, app: str = "todo") -> list[StoredCluster]:
@@ -83,7 +83,7 @@ async def test_a_flush_restores_only_what_a_killed_browser_has_lost(storages: Br
     storages.area.items = on_disk
     await store.recover()
     assert flushed.items() <= storages.area.items.items()
-    store.save_bookmark(2.0)
+    store.save_bookmark(used=2.0)
     await asyncio.sleep(3600)
     await store.recover()
     assert store.find_bookmark() == Bookmark(KEY, 2.0)

@@ -102,7 +102,7 @@ async def join(
     :param name: the app's name, under which the browser stores the data. Defaults to the name of
         `make_state` in lower case, so set it explicitly if you might rename that
     :param key: the cluster key. By default, the room is taken from the invite link in the page's
-        address; failing that, it is the one that this browser used last, or else a new one
+        address; failing that, it is the one last created or changed in this browser, or a new one
     :param create: create a new room, using `key` if given. Do this on only one device per key,
         because a second one would create a separate version of the room
     :param link: a template for the invite link, with `{key}` after the `#`, for pages that have

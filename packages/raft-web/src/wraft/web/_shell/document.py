@@ -202,6 +202,11 @@ class Document:
         """Whether the browser knows that it has no network."""
         return not self.window.navigator.onLine
 
+    def was_touched(self) -> bool:
+        """Whether the user has clicked or typed in this page. True if the browser does not say."""
+        activation = getattr(self.window.navigator, "userActivation", None)
+        return not activation or bool(activation.hasBeenActive)
+
     def has_webrtc(self) -> bool:
         """Whether the browser can connect to other devices. Otherwise it reaches only keepers."""
         return bool(getattr(self.window, "RTCPeerConnection", None))

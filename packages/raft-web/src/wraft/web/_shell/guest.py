@@ -18,15 +18,13 @@ from js import Array, CSSStyleSheet, Worker, console, location, window
 from pyodide.code import run_js
 
 from wraft.core import Stopped
-from wraft.storage.indexeddb import this_browser
-from wraft.storage.localstorage import local_area
 from wraft.transport.common.unstable.cluster_key import LINK_QUERY, parse_invitation
 from wraft.web._shell.document import Document, Region
 from wraft.web._shell.page.errors import error_screen, moved_screen
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
-from wraft.web._shell.storage.cluster_store import ClusterStore, delete_cluster
-from wraft.web._shell.tab import Ending, Tab, last_or_new
+from wraft.web._shell.storage.cluster_store import delete_cluster
+from wraft.web._shell.tab import Ending, Tab, last_used
 from wraft.web._view.rendering import App
 from wraft.web.app import CannotJoin
 from wraft.web.elements import make
@@ -90,9 +88,10 @@ class Guest:
             key = _invitation_in_address()
         async with AsyncExitStack() as stack:
             if key is None:
-                self.key, create, _ = await stack.enter_async_context(last_or_new(self._settings))
-            else:
-                self.key = key
+                last, _ = await stack.enter_async_context(last_used(self._settings.name))
+                key = last.key if last and last.used else None  # There is no overview to ask in.
+                create = key is None
+            self.key = key or self._settings.new_key()
             page: Any = _GuestPage(self._make_state, self._mount, self._refresh)
             run = partial(self._tab.run, page, entered=lambda: None)
             self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
@@ -101,6 +100,8 @@ class Guest:
                 if not self._shown.done():
                     raise CannotJoin(self._why_no_data())
                 self._shown.result()
+                if create:
+                    self._tab.store(self.key).note_use(is_chosen=True)
             except BaseException:
                 await self.close()
                 raise
@@ -134,7 +135,7 @@ class Guest:
 
     def _destination(self) -> tuple[str, str]:
         """Return the key to run, and the route. The page may still be passing an old key."""
-        old, self.key = self.key, self._tab.newest_key(self.key)
+        old, self.key = self.key, self._tab.store(self.key).newest_key()
         if old != self.key and old in (address := str(location.href)):
             window.history.replaceState(window.history.state, "", address.replace(old, self.key))
         fragment = parse_fragment(repair_link(str(location.search), str(location.hash)) or "")
@@ -156,7 +157,7 @@ class Guest:
         self._document.detach()
         self._observers.clear()
         if delete:
-            store = ClusterStore(local_area(), this_browser(), self._settings.name, self.key)
+            store = self._tab.store(self.key)
             lock = await self._tab.other_tabs.lock()
             try:
                 # No tab runs the member of an old link: `join` follows it to the new one.

@@ -19,6 +19,8 @@ cluster. Their new links are *forks*. A device offers what it has under one when
 from __future__ import annotations
 
 import asyncio
+import hmac
+import re
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
@@ -31,7 +33,7 @@ from wraft.core.errors import StateFailed, StorageFull, StorageInUse
 from wraft.core.unstable import CLOSED
 from wraft.storage.localstorage import lock_member
 from wraft.transport.common import Kind, new_key
-from wraft.transport.common.unstable.cluster_key import kind_of
+from wraft.transport.common.unstable.cluster_key import key_bytes, kind_of
 from wraft.web import html as h
 from wraft.web._shell.lost_majority import is_member, needs_new_cluster
 from wraft.web._shell.page.messages import KIND_NAMES, button, dialog, error_text, line
@@ -47,7 +49,7 @@ if TYPE_CHECKING:
     from wraft.web._shell.storage.cluster_store import ClusterStore
 
 EARLIER: Final = "link/earlier"
-"""Metadata of the new cluster: `name:initiator` for each predecessor, separated by spaces."""
+"""Metadata of the new cluster: `proof:initiator` for each predecessor, separated by spaces."""
 
 _MAX_EARLIER: Final = 8
 _ATTEMPTS: Final = 5
@@ -72,6 +74,20 @@ _EFFECTS: Final = {
 _SERVER_WAITS: Final = "The server has not followed the new link yet. Keep this page open."
 
 
+def _secret_of(key: str) -> str:
+    """Return what identifies a cluster to its successors. It does not reveal the key."""
+    return hmac.digest(key_bytes(key), b"wraft link secret 1", "sha256").hex()
+
+
+def _mask(secret: str, key: str, position: int) -> str:
+    """Turn a predecessor's secret into its proof in the cluster `key`, or back, as SCRAM does.
+
+    Viewers can read a proof, but it means nothing under any other key.
+    """
+    signature = hmac.digest(key_bytes(key), b"wraft link proof 1 %d" % position, "sha256")
+    return f"{int(secret, 16) ^ int.from_bytes(signature):064x}"
+
+
 class _Notes(Struct):
     """This device's outstanding tasks and notices for a cluster's link."""
 
@@ -81,7 +97,7 @@ class _Notes(Struct):
     is_new: bool = False  # The user has yet to read that this is the new link.
     was_shared: bool = False  # Another device has joined. The configuration forgets absent ones.
     invites: bool = False  # They changed the kind in the invite dialog, which opens again instead.
-    earlier: dict[str, str] = {}  # `EARLIER`, where the other links in this browser can read it
+    earlier: dict[str, str] = {}  # initiators by `_secret_of`, where other links can read them
     adopted_by: set[str] = set()  # the clusters that were compared with this one, as it is now
     old_keys: list[str] = []  # of kept clusters, to close at the keepers
 
@@ -191,7 +207,7 @@ class NewLink:
                 f"{purpose} The old link then shows nothing newer, and neither does its view-only "
                 "link. People keep what they have seen so far."
             ),
-            h.p("Only this device gets the new link. Send it to everybody who should stay."),
+            h.p("Only this device gets the new link. Send it to those who should see everything."),
             h.p("Keep this page open until it shows the new link.", class_="quiet"),
         )
         cancel = "Close" if self._dialog or self._is_running("make") else "Keep this link"
@@ -331,31 +347,35 @@ class NewLink:
 
     def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
         """Let forks find this cluster's changes. Call this before the user can make any."""
-        pairs = metadata.get(EARLIER, b"").decode("latin-1").split()[:_MAX_EARLIER]
-        self._note(earlier=dict(pair.partition(":")[::2] for pair in pairs))
+        text, key = metadata.get(EARLIER, b"").decode("latin-1"), self._store.key
+        pairs = enumerate(re.findall(r"([0-9a-f]{64}):(\S+)", text)[:_MAX_EARLIER])
+        self._note(earlier={_mask(proof, key, n): initiator for n, (proof, initiator) in pairs})
 
     def _related(self) -> list[ClusterStore]:
         """Return the predecessors that this browser has, newest first, and then the forks."""
-        others, ours = self._store.others(), self._notes.earlier
-        related = [others.pop(name) for name in ours if name in others]
+        others, ours = (
+            {_secret_of(one.key): one for one in self._store.others()},
+            self._notes.earlier,
+        )
+        related = [others.pop(secret) for secret in ours if secret in others]
         for other in others.values():
             theirs = other.load(LINK_NOTES, _Notes).earlier
-            if theirs.keys() & ours and self._store.name not in theirs:
+            if theirs.keys() & ours and _secret_of(self._store.key) not in theirs:
                 related.append(other)
         return related
 
     async def _adopt_all(self, related: list[ClusterStore]) -> None:
         """After a failure, the old link still has its data, and the next start tries again."""
-        name, earlier = self._store.name, self._notes.earlier
+        own, earlier = _secret_of(self._store.key), self._notes.earlier
         for old in related:
-            if (notes := old.load(LINK_NOTES, _Notes)).adopted_by & {name, *earlier}:
+            if (notes := old.load(LINK_NOTES, _Notes)).adopted_by & {own, *earlier}:
                 continue
             with suppress(RaftError):
                 lock = await lock_member(old.app, old.name, old.name)
                 try:
                     await old.recover()
-                    if await self._copies.adopt(old, earlier.get(old.name)):
-                        notes.adopted_by.add(name)
+                    if await self._copies.adopt(old, earlier.get(_secret_of(old.key))):
+                        notes.adopted_by.add(own)
                         old.save(LINK_NOTES, notes)
                 finally:
                     lock.release()
@@ -375,9 +395,10 @@ class NewLink:
     async def _prepare(self, new: ClusterStore) -> None:
         """Write the new cluster's first journal, and the tasks that remain to be done there."""
         node = self._node
-        own = f"{self._store.name}:{node.node_id}".encode()
-        earlier = [own, *self._earlier.split()][:_MAX_EARLIER]
-        metadata = {**self._presence.identity.directory.metadata, EARLIER: b" ".join(earlier)}
+        earlier = [(_secret_of(self._store.key), node.node_id), *self._notes.earlier.items()]
+        pairs = [f"{_mask(secret, new.key, n)}:{who}" for n, (secret, who) in enumerate(earlier)]
+        proofs = " ".join(pairs[:_MAX_EARLIER]).encode("latin-1")
+        metadata = {**self._presence.identity.directory.metadata, EARLIER: proofs}
         await self._store.flush()
         await new.recover()
         await node.admin.prepare_successor(
@@ -397,7 +418,7 @@ class NewLink:
 
     async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)
-        self._store.move_to(new, time.time(), hide=self._is_private_change(new.kind))
+        self._store.move_to(new, hide=self._is_private_change(new.kind))
         if self._keepers is not None and (self._store.kind, new.kind) == (Kind.KEPT, Kind.DEVICES):
             with suppress(RaftError):  # Try step 4 before the page says "Only on our devices".
                 await self._keepers.close_room(_CLOSE_TIMEOUT)
@@ -418,8 +439,8 @@ class NewLink:
     async def _take_left_behind(self) -> None:
         for old in self.left_behind:
             await self._move_changes(old, self._store, locked=old)
-            if old.name in self._notes.earlier:  # A fork stays usable, as the group may choose it.
-                old.move_to(self._store, time.time())
+            if _secret_of(old.key) in self._notes.earlier:  # The group may yet choose a fork.
+                old.move_to(self._store)
 
     async def _move_changes(
         self, old: ClusterStore, new: ClusterStore, *, locked: ClusterStore

@@ -101,8 +101,9 @@ class Overview:
         if bookmark is None:
             text = h.span("Never opened here", h.small(f"{size}. Its link opens it"))
             return h.li(text, delete, key=cluster.name)
-        opened = self._document.time_text(bookmark.used)
-        when = "old link" if bookmark.moved_to else f"last opened {opened}"
+        when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "unused"
+        when = when if bookmark.is_chosen else f"from a link that you opened, {when}"
+        when = "old link" if bookmark.moved_to else when
         note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
         if self._document.settings.keepers:
             note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"

@@ -221,7 +221,10 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
     """Yield what can wait."""
     is_usable = facts.status.error is None and not facts.replacement
     if is_usable and facts.has_left_behind:
-        text = "This device has changes that it made under another link. The others lack them."
+        text = (
+            "This device has changes that it made under another link. If you add them, everybody "
+            "who has this link will see them."
+        )
         yield Banner("left-behind", text, {"add-left-behind": "Add them"})
     if is_usable and facts.offers_new_link:
         text = "A removed device still has the link, so it can join again."
@@ -250,7 +253,8 @@ def _replaced_notice(facts: Facts) -> str:
     if facts.replacement is None:
         return ""
     if facts.replacement == "moved":
-        return f"This is the old link. The {noun} continues under a new one."
+        pending = " Everybody who has that will see your pending changes." * facts.has_pending
+        return f"This is the old link. The {noun} continues under a new one.{pending}"
     if facts.replacement == "moving":
         return "Moving to a new link…"
     pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""

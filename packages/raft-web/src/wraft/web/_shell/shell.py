@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import logging
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -28,8 +29,7 @@ from wraft.web._shell.page.urls import (
     repair_link,
 )
 from wraft.web._shell.runtime.pyodide_event_loop import install
-from wraft.web._shell.storage.cluster_store import ClusterStore
-from wraft.web._shell.tab import Ending, Tab, last_or_new
+from wraft.web._shell.tab import Ending, Tab, last_used
 from wraft.web.app import Page
 from wraft.web.elements import listen
 
@@ -80,9 +80,7 @@ class Shell:
             return
         fragment, for_owner = parse_fragment(text), is_owner_link(str(location.search))
         if for_owner and fragment.key is not None:
-            make_owner(
-                ClusterStore(local_area(), this_browser(), self._settings.name, fragment.key)
-            )
+            make_owner(self._tab.store(fragment.key))
         if for_owner or text != location.hash:  # People copy the address to invite others.
             _set_address(LINK_QUERY + text)
         if fragment.key is not None:
@@ -94,14 +92,18 @@ class Shell:
         elif fragment.overview:
             await self._show_overview()
         elif fragment.new is not None:
-            await self._enter(self._settings.new_key(fragment.new), bootstrap=True)
+            await self._enter(self._settings.new_key(fragment.new), bootstrap=True, is_visit=True)
         else:
             await self._open_last()
 
     async def _open_last(self) -> None:
-        """Open what was used last, or something new in a new browser."""
-        async with last_or_new(self._settings) as (key, is_new, release):
-            await self._enter(key, bootstrap=is_new, done=release)
+        """Open what was used last, or something new in a new browser. `last_view.js` agrees."""
+        async with last_used(self._settings.name) as (last, release):
+            if last is None or (last.used and last.is_chosen):
+                key = last.key if last else self._settings.new_key()
+                await self._enter(key, bootstrap=last is None, done=release)
+            else:  # It may be a stranger's, who has talked the user into one tap.
+                await self._show_overview()
 
     async def _show_overview(self) -> None:
         """Show what this browser stores."""
@@ -116,10 +118,16 @@ class Shell:
     # --- clusters -------------------------------------------------------------------------------
 
     async def _enter(
-        self, key: str, *, bootstrap: bool, done: Callable[[], None] = lambda: None
+        self,
+        key: str,
+        *,
+        bootstrap: bool,
+        is_visit: bool = False,
+        done: Callable[[], None] = lambda: None,
     ) -> None:
         """Open what the address does not name, and put its key into the address.
 
+        :param is_visit: the address asks for it, which need not be the user's wish
         :param done: called when its member runs
         """
         self._messages.clear()
@@ -134,6 +142,8 @@ class Shell:
                 history.pushState(None, "", fragment)
             else:
                 _set_address(fragment)
+            if (store := self._tab.store(key)).find_bookmark() or bootstrap:  # It has data.
+                store.note_use(is_chosen=True, used=0 if is_visit else time.time())
             done()
 
         await self._run(key, route, bootstrap=bootstrap, entered=entered)
@@ -149,7 +159,7 @@ class Shell:
             page, key, route, bootstrap=bootstrap, entered=entered, take_over=take_over
         )
         if ending is Ending.RESTART:
-            if (newest := self._tab.newest_key(key)) != key:
+            if (newest := self._tab.store(key).newest_key()) != key:
                 route = parse_fragment(str(location.hash)).route
                 _set_address(_with_query(format_fragment(newest, route)))
             location.reload()

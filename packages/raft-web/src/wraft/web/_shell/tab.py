@@ -23,10 +23,9 @@ from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatfo
 from wraft.transport.webrtc.browser import BrowserTransport
 from wraft.web._shell.document import Document
 from wraft.web._shell.member_runner import MemberRunner
-from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.page.urls import introducer_urls
 from wraft.web._shell.session import Session
-from wraft.web._shell.storage.cluster_store import ClusterStore, last_bookmark
+from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore, last_bookmark
 from wraft.web._shell.viewing import Viewing
 from wraft.web.app import Page
 
@@ -43,7 +42,7 @@ class Ending(Enum):
 
     STOPPED = auto()  # the user or the app asked for it
     MOVED = auto()  # another tab has taken over
-    RESTART = auto()  # its data was changed for a new start, with `Tab.newest_key`
+    RESTART = auto()  # its data was changed for a new start, with `ClusterStore.newest_key`
 
 
 class Listeners:
@@ -120,8 +119,7 @@ class Tab:
         :param take_over: see `OtherTabs.take_over`
         :raises StorageInUse: another tab runs the member
         """
-        settings = self._document.settings
-        store = ClusterStore(local_area(), this_browser(), settings.name, key)
+        store = self.store(key)
         self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab)
         # Lock the cluster before looking for a journal. Otherwise two tabs that open concurrently
         # would both find none, and both create one.
@@ -159,10 +157,9 @@ class Tab:
         self.viewing = Viewing(self._document, page, key, route, local_area)
         await self.viewing.run(keepers, BrowserPlatform(), self._token())
 
-    def newest_key(self, key: str) -> str:
-        """Return this key, or that of the new link to which this device has moved from it."""
-        name = self._document.settings.name
-        return ClusterStore(local_area(), this_browser(), name, key).newest_key()
+    def store(self, key: str) -> ClusterStore:
+        """Return what this browser stores about a cluster."""
+        return ClusterStore(local_area(), this_browser(), self._document.settings.name, key)
 
     def _leave_to_other_tab(self) -> None:
         if self.runner is not None:
@@ -258,18 +255,17 @@ class OtherTabs:
 
 
 @asynccontextmanager
-async def last_or_new(settings: Settings) -> AsyncIterator[tuple[str, bool, Callable[[], None]]]:
-    """Choose the cluster for a page without a link: the one used last, or else a new one.
+async def last_used(app: str) -> AsyncIterator[tuple[Bookmark | None, Callable[[], None]]]:
+    """Find the cluster for a page without a link.
 
     Other tabs wait meanwhile, so that two that open concurrently do not both create a cluster.
 
-    :returns: its key, whether it is new, and a function that lets the other tabs continue
+    :returns: the `last_bookmark`, and a function that lets the other tabs continue
     """
-    lock = await _lock_soon((settings.name, _FIRST, _FIRST))
+    lock = await _lock_soon((app, _FIRST, _FIRST))
     release = lock.release if lock else lambda: None
     try:
-        last = last_bookmark(local_area(), settings.name)
-        yield settings.new_key() if last is None else last.key, last is None, release
+        yield last_bookmark(local_area(), app), release
     finally:
         release()
 

@@ -27,15 +27,17 @@
     return key?.toLowerCase() ?? "";
   }
 
-  // Finds the bookmark (storage/cluster_store.py) of what this address opens.
-  function bookmark() {
-    const key = keyInAddress();
+  // Finds the bookmark (storage/cluster_store.py) of this key, or for "" the one used last.
+  function bookmark(key = keyInAddress()) {
     return Object.keys(localStorage)
       .filter((place) => place.startsWith(`raft-web/${name}/`) && !place.endsWith("/view"))
       .map((place) => ({ place, ...JSON.parse(localStorage[place]) }))
       .filter((one) => key === "" || (key && one.key === key))
       .sort((one, other) => other.used - one.used)[0];
   }
+
+  // Returns the key that an address without one opens, if any.
+  const chosen = (last = bookmark("")) => (last?.used && last.is_chosen ? last.key : undefined);
 
   function timeText(milliseconds) {
     const date = new Date(milliseconds);
@@ -46,6 +48,7 @@
   async function show() {
     const key = keyInAddress();
     const found = bookmark();
+    if (key === "" && found && !chosen()) return; // The overview asks (shell.py).
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
     const empty = document.getElementById("raft-empty-view").content;
     const onlyViews = LINK_TO_VIEW.test(location.hash);
@@ -180,8 +183,8 @@
   // text survives closing the tab, and unsubmitted text survives a reload.
   function keepTyping(view) {
     const place = typedPlace();
-    const shownKey = keyInAddress() || bookmark()?.key;
-    const key = () => shownKey ?? bookmark()?.key ?? ""; // Another tab may make the new cluster.
+    const shownKey = keyInAddress() || chosen();
+    const key = () => shownKey ?? chosen() ?? ""; // Another tab may make the new cluster.
     const fields = fieldsIn(view, "form :is(input, textarea)[name]", /^text/);
     const forms = [...fields.values()].map((field) => field.form);
     const buttons = forms.flatMap((form) =>

@@ -20,6 +20,7 @@ from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
 from wraft.core import Node, Status, StorageError
 from wraft.core.errors import JournalDamaged, StorageFull
@@ -77,13 +78,17 @@ def has_data(status: Status) -> bool:
 
 
 class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The key of a stored cluster."""
+    """The key of a stored cluster.
+
+    Any site can redirect to any address, so a visit must change neither `used` nor `is_chosen`.
+    """
 
     key: str
-    used: float  # seconds since 1970: when the cluster was last opened
+    used: float  # seconds since 1970: when the user last chose or changed it; 0 if never
     title: str = ""  # of the page, which the app may set
     moved_to: str = ""  # the key of the new link that has replaced this one; `used` is 0 then
     is_hidden: bool = False  # It is listed and deleted as a part of the cluster `moved_to`.
+    is_chosen: bool = False  # It was made here, or the user has opened it from the overview.
 
 
 class ClusterStore:
@@ -149,10 +154,15 @@ class ClusterStore:
         """Return the bookmark of this cluster, or None."""
         return _bookmarks(self.area, self.app).get(self.name)
 
-    def save_bookmark(self, used: float, title: str = "") -> None:
-        """Store the bookmark, unless the link was replaced. Raises `StorageFull`."""
-        if not self.moved_to:
-            self._write_bookmark(Bookmark(self.key, used, title))
+    def save_bookmark(self, **changes: object) -> None:
+        """Create or change the bookmark, unless the link was replaced. Raises `StorageFull`."""
+        if not (old := self.find_bookmark() or Bookmark(self.key, 0)).moved_to:
+            self._write_bookmark(replace(old, **changes))
+
+    def note_use(self, **changes: object) -> None:
+        """Make this the `last_bookmark`, if the browser has space. Only the user may cause this."""
+        with suppress(StorageFull):
+            self.save_bookmark(**{"used": time.time(), **changes})
 
     def _write_bookmark(self, bookmark: Bookmark) -> None:
         if not self.save(_BOOKMARK, bookmark):
@@ -229,10 +239,10 @@ class ClusterStore:
         """Return the store of another cluster of this app."""
         return ClusterStore(self.area, self.browser, self.app, key)
 
-    def others(self) -> dict[str, ClusterStore]:
-        """Return the other clusters that this browser has opened, by name."""
-        known = _bookmarks(self.area, self.app)
-        return {name: self.with_key(one.key) for name, one in known.items() if name != self.name}
+    def others(self) -> list[ClusterStore]:
+        """Return the other clusters that this browser has opened."""
+        known = _bookmarks(self.area, self.app).values()
+        return [self.with_key(one.key) for one in known if one.key != self.key]
 
     @property
     def moved_to(self) -> str:
@@ -250,9 +260,9 @@ class ClusterStore:
 
     def earlier(self) -> list[ClusterStore]:
         """Return the clusters from which this device has moved to this one."""
-        return [one for one in self.others().values() if one.newest_key() == self.key]
+        return [one for one in self.others() if one.newest_key() == self.key]
 
-    def move_to(self, new: ClusterStore, now: float, *, hide: bool = False) -> None:
+    def move_to(self, new: ClusterStore, *, hide: bool = False) -> None:
         """Let `new` take this cluster's place. Raises `StorageFull`.
 
         This deletes nothing, because the browser may not have written the new bookmark to disk yet.
@@ -261,8 +271,10 @@ class ClusterStore:
         """
         old = self.find_bookmark() or Bookmark(self.key, 0)
         hide = (hide or old.is_hidden) and not keys_under(self.area, self.item_key(OLD_VERSIONS))
-        if new.find_bookmark() is None:
-            new.save_bookmark(now, old.title)
+        known = new.find_bookmark() or old
+        new.save_bookmark(
+            used=max(old.used, known.used), title=known.title, is_chosen=known.is_chosen
+        )
         self._write_bookmark(Bookmark(self.key, 0, old.title, new.key, hide))
 
 
@@ -404,9 +416,8 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
 
 
 def last_bookmark(area: Area, app: str) -> Bookmark | None:
-    """Return the bookmark of the cluster that was opened last, or None. No old link counts."""
-    current = [one for one in _bookmarks(area, app).values() if not one.moved_to]
-    return max(current, key=lambda one: one.used, default=None)
+    """Return the bookmark of the cluster that was used last, or None if there is no bookmark."""
+    return max(_bookmarks(area, app).values(), key=lambda one: one.used, default=None)
 
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
