@@ -15,7 +15,7 @@ from benchmarks.servers.report import AIORTC, CLIENT, OURS
 from benchmarks.servers.system import TIMEOUT, MemberFailed, free_addresses, wait_until
 from tools.harness.repository import ROOT
 from wraft import introducer
-from wraft.coordination import Cluster, Put
+from wraft.coordination import Cluster, Coordination, Put
 from wraft.node import Client
 from wraft.transport.common import Durability, new_key
 
@@ -89,7 +89,7 @@ class ServingMembers(Members):
     @asynccontextmanager
     async def _connect(self, member: int) -> AsyncIterator[Cluster]:
         token = (await self._statuses())[0].token
-        async with Client(self._addresses[member], token, timeout=TIMEOUT) as client:
+        async with Client(Coordination, self._addresses[member], token, timeout=TIMEOUT) as client:
             yield Cluster(client)
 
     async def run(self, load: wire.Load, leader: int) -> wire.LoadResult:

@@ -4,7 +4,7 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from wraft.coordination import BlockingCluster, Conflict
+from wraft.coordination import BlockingCluster, Conflict, Coordination
 from wraft.node import Client
 
 
@@ -20,7 +20,10 @@ def sell(cluster: BlockingCluster, seat: str, customer: str) -> bool:
 def test_a_seat_is_sold_once() -> None:
     """Ten customers race for the same seat, and exactly one gets it."""
     token = Path("shop.token").read_text()
-    with Client(os.environ["CLUSTER"], token) as client, ThreadPoolExecutor() as threads:
+    with (
+        Client(Coordination, os.environ["CLUSTER"], token) as client,
+        ThreadPoolExecutor() as threads,
+    ):
         cluster = BlockingCluster(client)
         cluster.delete("seats/1A")
         customers = [f"customer {number}" for number in range(10)]

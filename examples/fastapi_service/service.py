@@ -13,7 +13,7 @@ from typing import TypedDict
 
 from fastapi import FastAPI, Request
 
-from wraft.coordination import Cluster, Holds, Lock, Mirror, Put
+from wraft.coordination import Cluster, Coordination, Holds, Lock, Mirror, Put
 from wraft.core import RaftError
 from wraft.node import Client
 
@@ -29,7 +29,7 @@ class Shared(TypedDict):
 async def lifespan(_app: FastAPI) -> AsyncIterator[Shared]:
     """Stay connected to the cluster for the lifetime of this worker."""
     async with (
-        Client(os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]) as client,
+        Client(Coordination, os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]) as client,
         Cluster(client).mirror("settings/") as settings,
         asyncio.TaskGroup() as tasks,
     ):

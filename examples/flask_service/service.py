@@ -9,14 +9,14 @@ from urllib.request import urlopen
 
 from flask import Flask
 
-from wraft.coordination import BlockingCluster, Holds, Put
+from wraft.coordination import BlockingCluster, Coordination, Holds, Put
 from wraft.node import Client
 
 SUPPLIER = os.environ.get("SUPPLIER", "data:,4.50")
 """A URL that returns the price. The default is a data URL, so no server is needed."""
 
 app = Flask(__name__)
-cluster = BlockingCluster(Client(os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]))
+cluster = BlockingCluster(Client(Coordination, os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]))
 
 
 @app.put("/margin/<float:margin>")

@@ -15,7 +15,7 @@ import pytest
 
 from tests.examples.services import Service, service
 from tests.waiting import wait_until
-from wraft.coordination import BlockingCluster
+from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client
 
 
@@ -77,7 +77,7 @@ def test_workers_share_a_setting_and_one_of_them_asks_the_supplier(tmp_path: Pat
         web.wait_until_it_works("/margin/0.25", "PUT")
         prices = [requests.submit(price, web) for _ in range(3)]
         wait_until(lambda: server.requests == 1)
-        with Client(data_directory=tmp_path / "build/member1") as client:
+        with Client(Coordination, data_directory=tmp_path / "build/member1") as client:
             (holder,) = BlockingCluster(client).holders("price")
         os.kill(int(holder.owner.rpartition(":")[2]), signal.SIGKILL)
         server.first_worker_died.set()

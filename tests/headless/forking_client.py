@@ -4,14 +4,14 @@ import os
 import sys
 import warnings
 
-from wraft.coordination import BlockingCluster
+from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client
 
 warnings.filterwarnings("ignore", "This process .* is multi-threaded")
 
 
 def main(address: str, token: str) -> None:
-    with Client(address, token, timeout=60) as client:
+    with Client(Coordination, address, token, timeout=60) as client:
         cluster = BlockingCluster(client, ttl=60)
         with cluster.lock("parent") as inherited, cluster.mirror("forks"):
             for _ in range(2):

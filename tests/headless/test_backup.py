@@ -13,6 +13,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wraft, wraft_process
 from wraft import coordination
+from wraft.coordination import Coordination
 from wraft.core import Storage
 from wraft.node import Client
 from wraft.node._errors import ExitCode
@@ -29,7 +30,7 @@ def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
     values = {f"large/{number}": str(number) * (PAGE_BYTES // 4) for number in range(10)}
 
     async def fill() -> None:
-        async with Client(data_directory=member.directory, timeout=TIMEOUT) as client:
+        async with Client(Coordination, data_directory=member.directory, timeout=TIMEOUT) as client:
             for key, value in values.items():
                 await coordination.Cluster(client).put(key, value)
 

@@ -13,7 +13,8 @@ import pytest
 from tests.headless import forking_client
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster
-from wraft.coordination import Cluster as Coordination
+from wraft.coordination import Cluster as Keys
+from wraft.coordination import Coordination
 from wraft.node import Client
 
 pytestmark = [only_tcp, pytest.mark.slow]
@@ -25,12 +26,12 @@ async def test_a_lock_is_kept_when_its_member_is_stopped(
     caplog.set_level(logging.INFO, "wraft.node")
     leader = cluster.leader()
     async with (
-        Client(cluster.address_of(leader), cluster.token, timeout=TIMEOUT) as client,
-        Coordination(client).lock("job") as lock,
+        Client(Coordination, cluster.address_of(leader), cluster.token, timeout=TIMEOUT) as client,
+        Keys(client).lock("job") as lock,
     ):
         leader.signal(signal.SIGSTOP)
         try:
-            assert await Coordination(client).add("while stopped") == 1
+            assert await Keys(client).add("while stopped") == 1
         finally:
             leader.signal(signal.SIGCONT)
         assert lock.is_held

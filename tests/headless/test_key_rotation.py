@@ -13,7 +13,7 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft, wraft_process
 from tests.waiting import wait_until
-from wraft.coordination import BlockingCluster
+from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client
 
 pytestmark = pytest.mark.slow
@@ -44,7 +44,7 @@ def refusal(member: MemberProcess, key: Path) -> str:
 
 
 @contextmanager
-def counting(client: Client) -> Iterator[list[int]]:
+def counting(client: Client[Coordination]) -> Iterator[list[int]]:
     """Increment a counter during the block. Each write must succeed, and be applied once."""
     counts: list[int] = []
     stopped = Event()
@@ -80,9 +80,9 @@ def test_no_write_fails_and_afterwards_the_old_key_is_refused(new_cluster: Clust
     if new_cluster.introducer:  # Without TCP a client has only one member, which must stay up.
         gateway.start("--key-file", both)
         gateway.run("wait", "--timeout", str(TIMEOUT))
-        client = Client(data_directory=gateway.directory, timeout=TIMEOUT)
+        client = Client(Coordination, data_directory=gateway.directory, timeout=TIMEOUT)
     else:
-        client = Client(new_cluster.addresses, new_cluster.token, timeout=TIMEOUT)
+        client = Client(Coordination, new_cluster.addresses, new_cluster.token, timeout=TIMEOUT)
     with counting(client) as counts:
         for key in both, new:
             for member in members:

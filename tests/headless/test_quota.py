@@ -11,8 +11,8 @@ import pytest
 
 from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
-from wraft.coordination import Cluster as Coordination
-from wraft.coordination import Put
+from wraft.coordination import Cluster as Keys
+from wraft.coordination import Coordination, Put
 from wraft.core.errors import QuotaExceeded
 from wraft.node import Client
 
@@ -60,8 +60,10 @@ async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> Non
     await asyncio.to_thread(servers.start_three)
     leader = await asyncio.to_thread(servers.leader)
     term = leader.status["term"]
-    async with Client(servers.address_of(leader), servers.token, timeout=60) as client:
-        cluster = Coordination(client)
+    async with Client(
+        Coordination, servers.address_of(leader), servers.token, timeout=60
+    ) as client:
+        cluster = Keys(client)
 
         async def write(first: int) -> None:
             keys = range(first, first + 200)

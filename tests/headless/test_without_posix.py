@@ -48,7 +48,7 @@ async def test_a_client(tmp_path):
     async with member:
         await member.init(alone=True)
         token = await member.tokens.create(ALL_RIGHTS)
-        async with Client(f"127.0.0.1:{member.transport.port}", token) as client:
+        async with Client(Coordination, f"127.0.0.1:{member.transport.port}", token) as client:
             async with Cluster(client).lock("backup") as lock:
                 assert lock.is_held
 """

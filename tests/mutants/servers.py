@@ -419,7 +419,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a result that overflows fails its applied command",
         "test_a_result_that_cannot_be_encoded_is_lost_but_no_failure",
-        "core/_state_machine/state_machine.py",
+        "core/_state_machine/codec.py",
         "encode(result)\n        except (TypeError, ValueError, OverflowError)",
         "encode(result)\n        except (TypeError, ValueError)",
     ),

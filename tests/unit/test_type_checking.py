@@ -14,11 +14,11 @@ from typing import assert_type
 import pytest
 from msgspec import Struct
 
-from wraft.coordination import Coordination, Put
-from wraft.core import Context, Node, RaftError, command
+from wraft.coordination import Cluster, Coordination, Put
+from wraft.core import Context, Node, RaftError, command, query
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.node import Member
+from wraft.node import Client, Member
 from wraft.node.testing import MakeCluster
 from wraft.testing import Replica
 from wraft.web import Room
@@ -30,6 +30,33 @@ class Tickets(Struct):
     @command
     def buy(self, context: Context, count: int) -> int:
         return count
+
+    @query
+    def remaining(self) -> int:
+        return self.left
+
+    @query
+    def has(self, count: int) -> bool:
+        return self.remaining() >= count
+
+
+async def with_a_client(node: Node[Tickets], other: Client[KeyValue]) -> None:
+    client = Client(Tickets, "localhost:7400", "token")
+    assert_type(await client.propose(Tickets.buy(1)), int)
+    assert_type(await client.read(Tickets.remaining), int)
+    assert_type(await client.read(Tickets.has(2)), bool)
+    assert_type(await anext(client.watch(Tickets.remaining)), int)
+    assert_type(client.blocking().read(Tickets.remaining), int)
+    assert_type(await node.read(Tickets.remaining), int)
+    assert_type(await node.read(Tickets.has(2)), bool)
+    assert_type(Replica(Tickets()).read(Tickets.remaining), int)
+    Cluster(Client(Coordination, "localhost:7400", "token"))
+
+    await client.propose(KeyValue.delete("a"))  # type: ignore[arg-type]
+    await client.read(Tickets.has)  # type: ignore[arg-type]
+    await client.read(Tickets.has("two"))  # type: ignore[arg-type]
+    await client.read(Tickets.buy(1))  # type: ignore[arg-type]
+    await other.read(Tickets.remaining)  # type: ignore[arg-type]
 
 
 async def with_commands(room: Room[Tickets], raft_cluster: MakeCluster) -> None:

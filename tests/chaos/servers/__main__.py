@@ -19,7 +19,7 @@ from tests.chaos.servers.faults import Servers
 from tests.headless.processes import TIMEOUT
 from tools.harness.options import number
 from tools.harness.repository import ROOT
-from wraft.coordination import Cluster
+from wraft.coordination import Cluster, Coordination
 from wraft.node import Client
 from wraft.testing.linearizability import CounterModel, Result, check
 
@@ -52,7 +52,7 @@ async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], N
         async with AsyncExitStack() as stack, asyncio.TaskGroup() as tasks:
             running = []
             for program in (*WRITERS, *READERS):
-                client = Client(servers.cluster.addresses, token)
+                client = Client(Coordination, servers.cluster.addresses, token)
                 await stack.enter_async_context(client)
                 running.append(tasks.create_task(program(Cluster(client), seen)))
             await asyncio.to_thread(inject)
@@ -81,7 +81,7 @@ async def _check_end(servers: Servers, seen: Observations) -> None:
             f"item {item} is lost" for item in seen.queued - seen.taken if seen.is_current(item)
         ]
         for member in servers.members:
-            async with Client(data_directory=member.directory) as client:
+            async with Client(Coordination, data_directory=member.directory) as client:
                 stored = await Cluster(client).entries(COUNTERS)
             values = {entry.key: entry.value for entry in stored.entries}
             for name, copy in (("watch", seen.watched), ("mirror", seen.mirrored)):

@@ -95,7 +95,7 @@ async def test_the_jump_happens_once_and_on_all_members_alike() -> None:
 @asynccontextmanager
 async def client_of(node: Node[Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
     """Return the calls of a client, and what moves it to another node."""
-    client = Client(data_directory="")
+    client = Client(Coordination, data_directory="")
     client._connector = links = MemoryConnector([node], Random(1))
 
     def move(other: Node[Any]) -> None:

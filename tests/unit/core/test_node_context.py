@@ -135,11 +135,11 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
             with pytest.raises(MalformedMessage, match="cannot name a sender"):
                 port.propose(*batch(sender))
         port.propose(*batch(""))
-        assert await eventually(lambda: list(node.state.players)) == ["client:script"]
+        assert await eventually(lambda: list(node.state.players)) == ["client:"]
 
 
 async def test_nobody_can_propose_a_timer_only_command() -> None:
-    data = StateMachine(Table()).own.encode_command(Table.score(), for_timer=True)
+    data = StateMachine(Table()).own.codec.encode_command(Table.score(), for_timer=True)
     async with member() as node:
         await node.propose(Table.sit())
         with pytest.raises(TypeError, match="score is timer-only and cannot be proposed"):

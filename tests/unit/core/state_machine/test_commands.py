@@ -203,7 +203,7 @@ class Bell(Struct):
 @pytest.mark.parametrize("sender", ["a member", ""])
 def test_a_timer_only_command_in_the_log_is_refused(sender: str) -> None:
     machine = StateMachine(bell := Bell())
-    data = machine.own.encode_command(Bell.ring(), for_timer=True)
+    data = machine.own.codec.encode_command(Bell.ring(), for_timer=True)
     batch = SessionCommands("", 1, 1, (data,), sender=sender)
     _, _, (outcome,) = machine.apply(encode_session_commands(batch))
     with pytest.raises(Refused, match="Only a timer can run ring"):

@@ -46,9 +46,9 @@ class Members:
         for stack in self._stacks:
             await stack.aclose()
 
-    def client(self, number: int = 0, **options: Any) -> Client:
+    def client(self, number: int = 0, **options: Any) -> Client[Coordination]:
         """Make a client that knows one member."""
-        return Client(self.addresses[number], self.token, **options)
+        return Client(Coordination, self.addresses[number], self.token, **options)
 
 
 @asynccontextmanager

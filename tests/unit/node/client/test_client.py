@@ -128,7 +128,7 @@ async def test_after_many_short_clients_an_idle_one_continues() -> None:
         async with members.client() as idle:
             await Cluster(idle).add("n")
             for _ in range(MAX_CLIENTS):
-                other = Client(data_directory="")
+                other = Client(Coordination, data_directory="")
                 other._connector = connector
                 async with other:
                     await Cluster(other).add("n")
@@ -136,7 +136,7 @@ async def test_after_many_short_clients_an_idle_one_continues() -> None:
 
 
 async def test_programs_without_an_event_loop_use_a_thread() -> None:
-    def program(client: Client) -> str | None:
+    def program(client: Client[Coordination]) -> str | None:
         with client:
             blocking = BlockingCluster(client)
             blocking.put("colour", "red")
@@ -150,7 +150,9 @@ async def test_programs_without_an_event_loop_use_a_thread() -> None:
     async with cluster() as members:
         assert await asyncio.to_thread(program, members.client()) == "red"
         with pytest.raises(NotConnected):
-            await asyncio.to_thread(program, Client(members.addresses[0], new_token()))
+            await asyncio.to_thread(
+                program, Client(Coordination, members.addresses[0], new_token())
+            )
 
 
 async def test_without_a_block_a_client_connects_with_its_first_blocking_call() -> None:
@@ -164,7 +166,7 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
     async with make_member() as member:
         await member.init(alone=True)
         token = await member.tokens.create(ALL_RIGHTS)
-    client = Client(f"127.0.0.1:{port}", token, timeout=0.5)
+    client = Client(Coordination, f"127.0.0.1:{port}", token, timeout=0.5)
     program = BlockingCluster(client)
     with pytest.raises(NotConnected):
         await asyncio.to_thread(program.get, "n")
@@ -182,19 +184,19 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
 async def test_the_first_connection_says_what_is_wrong() -> None:
     (port,) = free_ports(1)
     with pytest.raises(NotConnected, match=f"127.0.0.1:{port}: Connection refused"):
-        async with Client(f"127.0.0.1:{port}", new_token(), timeout=0.3):
+        async with Client(Coordination, f"127.0.0.1:{port}", new_token(), timeout=0.3):
             pass
     async with cluster(state=KeyValue) as members:
         with pytest.raises(ClientRejected, match="it does not know the token"):
-            async with Client(members.addresses[0], new_token()):
+            async with Client(Coordination, members.addresses[0], new_token()):
                 pass
         with pytest.raises(ClientRejected, match="KeyValue, not Coordination"):
             async with members.client():
                 pass
     with pytest.raises(ValueError, match="give either"):
-        Client(members.addresses[0])
+        Client(Coordination, members.addresses[0])
     with pytest.raises(ValueError, match="Clients do not use the cluster key"):
-        Client(members.addresses[0], KEY)
+        Client(Coordination, members.addresses[0], KEY)
 
 
 @pytest.mark.slow

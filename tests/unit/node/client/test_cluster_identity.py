@@ -46,7 +46,7 @@ async def forced_from(storage: MemoryStorage) -> MemoryStorage:
     return backup
 
 
-async def read(client: Client) -> str | None:
+async def read(client: Client[Coordination]) -> str | None:
     """Read a value, however long the client needs to connect."""
     async with asyncio.timeout(60):
         while True:
@@ -56,7 +56,7 @@ async def read(client: Client) -> str | None:
                 continue
 
 
-async def assert_refuses(client: Client, reason: str) -> None:
+async def assert_refuses(client: Client[Coordination], reason: str) -> None:
     """Wait until the client gives this reason. No read may succeed meanwhile."""
 
     async def has_refused() -> bool:
@@ -71,7 +71,7 @@ async def assert_refuses(client: Client, reason: str) -> None:
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
         await Cluster(members.members[0].node).put("colour", "red")
-        async with Client([address, *members.addresses], members.token) as client:
+        async with Client(Coordination, [address, *members.addresses], members.token) as client:
             assert await Cluster(client).get("colour") == "red"
 
 
@@ -83,7 +83,7 @@ async def test_another_cluster_at_the_same_address_is_refused(
     async with member_at(address, own) as member:
         first = await member.init(alone=True)
         await Cluster(member.node).put("colour", "red")
-        client = Client(address, await member.tokens.create(ALL_RIGHTS), timeout=60)
+        client = Client(Coordination, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
         tokens = member.node.admin.metadata
         await client.__aenter__()
         client._timeout = 0.5
@@ -110,7 +110,7 @@ async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address
     old = MemoryStorage()
     async with member_at(address, old) as member:
         await member.init(alone=True)
-        client = Client(address, await member.tokens.create(ALL_RIGHTS), timeout=60)
+        client = Client(Coordination, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
         await client.__aenter__()
         client._timeout = 0.5
     try:

@@ -38,7 +38,7 @@ async def test_a_member_that_is_cut_off_from_the_others_is_left(
         first.node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
-        async with Client(addresses[1], token, timeout=60) as client:
+        async with Client(Coordination, addresses[1], token, timeout=60) as client:
             assert await Cluster(client).add("n") == 1
             partitions.split([[cut_off.node_id], [first.node_id, last.node_id]])
             assert await Cluster(client).add("n") == 2
@@ -66,7 +66,7 @@ async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFi
     async with Member(Coordination(), KEY, transport=tcp, storage=storage) as member:
         await member.init(alone=True)
         token = await member.tokens.create(ALL_RIGHTS)
-        async with Client(f"127.0.0.1:{tcp.port}", token, timeout=60) as client:
+        async with Client(Coordination, f"127.0.0.1:{tcp.port}", token, timeout=60) as client:
             storage.delay = 2.5
             assert await Cluster(client).add("n") == 1
             storage.delay = 0.0
@@ -88,7 +88,7 @@ async def test_a_follower_whose_disk_hangs_is_left() -> None:
         members[0].node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
-        async with Client(addresses[1], token, timeout=60) as client:
+        async with Client(Coordination, addresses[1], token, timeout=60) as client:
             watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
             storages[1].delay = 3600.0
             await Cluster(members[0].node).put("colour", "blue")

@@ -15,7 +15,7 @@ from tests.unit.coordination.test_linearizability import (
     use,
 )
 from tests.unit.node.client.memory_links import MemoryConnector
-from wraft.coordination import Cluster
+from wraft.coordination import Cluster, Coordination
 from wraft.node import Client
 from wraft.testing.linearizability import CounterModel, Recorder, Result, check
 
@@ -42,7 +42,7 @@ async def test_the_calls_of_clients_are_linearizable(monkeypatch: pytest.MonkeyP
         ]
 
         async def run(name: str, connector: MemoryConnector) -> None:
-            client = Client(data_directory="")
+            client = Client(Coordination, data_directory="")
             client._connector = connector
             async with client:
                 await use(name, Cluster(client), recorder)

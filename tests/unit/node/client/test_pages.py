@@ -11,7 +11,7 @@ from tests.unit.coordination.client.members import member
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Put
+from wraft.coordination import Cluster, Coordination, Put
 from wraft.core import Context
 from wraft.node import Client
 from wraft.node._client.client import PendingQueries, connector
@@ -61,7 +61,7 @@ async def test_pages_are_of_one_revision(then: str, monkeypatch: pytest.MonkeyPa
     """All keys change after the third page."""
     monkeypatch.setattr(client_server, "PAGE_BYTES", 8)
     async with member() as node:
-        links, client = MemoryConnector([node], Random(1)), Client(data_directory="")
+        links, client = MemoryConnector([node], Random(1)), Client(Coordination, data_directory="")
         client._connector = links
         pages, on_page = [], PendingQueries.on_page
 

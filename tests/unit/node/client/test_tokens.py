@@ -74,7 +74,7 @@ async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Serv
     behind = await cut_off_a_follower(servers)
     token = await servers.create_token()
     asyncio.get_running_loop().call_later(0.5, servers.heal)
-    async with Client(servers.addresses[behind], token, timeout=60) as client:
+    async with Client(Coordination, servers.addresses[behind], token, timeout=60) as client:
         assert await Cluster(client).add("n") == 1
 
 
@@ -86,8 +86,8 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
         staying_at(one, token) as first,
         staying_at(two, token) as second,
         staying_at(three, token) as third,
-        Client(one, token, timeout=60) as client,
-        Client(one, other, timeout=60) as other_client,
+        Client(Coordination, one, token, timeout=60) as client,
+        Client(Coordination, one, other, timeout=60) as other_client,
     ):
         watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
         change = asyncio.ensure_future(anext(watch))
@@ -101,13 +101,16 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
         await servers.wait_for(lambda: first and second and third, "the end of all links")
         assert all(reason in ends[0] for ends in (first, second, third))
         with pytest.raises(ClientRejected, match=reason):
-            async with Client(two, token, timeout=60):
+            async with Client(Coordination, two, token, timeout=60):
                 pass
 
 
 async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("wraft.coordination._client.leases._MAX_INTERVAL", 0.1)
-    async with cluster() as members, Client(members.addresses, members.token, timeout=60) as client:
+    async with (
+        cluster() as members,
+        Client(Coordination, members.addresses, members.token, timeout=60) as client,
+    ):
 
         async def hold() -> None:
             async with Cluster(client, ttl=60).lock("job"):
@@ -122,7 +125,7 @@ async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.Monke
 async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
     async with testing.LocalCluster(Coordination, directory=tmp_path, size=1) as servers:
         token = await servers.create_token(expires=3600)
-        async with Client(servers.addresses, token, timeout=60) as client:
+        async with Client(Coordination, servers.addresses, token, timeout=60) as client:
             watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
             change = asyncio.ensure_future(anext(watch))
             await Cluster(client).get("colour")  # Meanwhile the watch reaches the member.

@@ -13,7 +13,7 @@ import pytest
 
 from tests.unit.coordination.client.members import Members, three
 from tests.unit.node.client.memory_links import MemoryConnector
-from wraft.coordination import Cluster
+from wraft.coordination import Cluster, Coordination
 from wraft.coordination.unstable import NodeConnection
 from wraft.node import Client
 
@@ -25,7 +25,7 @@ async def at_a_follower() -> AsyncIterator[tuple[Members, Cluster, MemoryConnect
         members.nodes.sort(key=lambda node: node.node_id == node.status().leader)
         turns = cycle(range(3))
         connector = MemoryConnector(members.nodes, Mock(choice=lambda all_: all_[next(turns)]))
-        client = Client(data_directory="", timeout=60)
+        client = Client(Coordination, data_directory="", timeout=60)
         client._connector = connector
         async with client:
             yield members, Cluster(client), connector

@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from wraft.coordination import Coordination
 from wraft.core import NoLeader
 from wraft.node import Client, DataDirectoryRefused, NotConnected
 from wraft.node._client.command_connection import CommandConnection, call_member
@@ -189,7 +190,13 @@ async def test_requests_have_a_limit_and_results_have_none(
 
 @pytest.mark.parametrize(
     "message",
-    [b"", b"nonsense", b"\x93\x05\x00" + b"\x91" * 100_000, encode(Hello("client")), None],
+    [
+        b"",
+        b"nonsense",
+        b"\x93\x05\x00" + b"\x91" * 100_000,
+        encode(Hello("client", "Coordination")),
+        None,
+    ],
     ids=["empty", "malformed", "too deep", "a client without a node", "too large"],
 )
 async def test_a_message_that_the_member_cannot_take_ends_the_link(
@@ -213,7 +220,7 @@ async def test_a_member_that_stops_closes_idle_links(tmp_path: Path, server: Con
 async def test_a_damaged_data_directory_fails_immediately(tmp_path: Path) -> None:
     (tmp_path / "member.json").write_text("nonsense")
     with pytest.raises(NotConnected, match="damaged"):
-        async with Client(data_directory=tmp_path, timeout=1):
+        async with Client(Coordination, data_directory=tmp_path, timeout=1):
             pass
     with pytest.raises(DataDirectoryRefused, match="damaged"):
         await call(tmp_path, GetStatus())

@@ -317,7 +317,7 @@ ROUTES = {
 def values_on(cluster: Cluster, route: Route) -> list[Any]:
     """Pairs of a header or a `Hello`, and what follows it."""
     if route.sender == "client":
-        hello = client_messages.Hello(f"client {cluster.count}")
+        hello = client_messages.Hello(f"client {cluster.count}", "Coordination")
         return [(hello, request) for request in requests_of(cluster)]
     raft = cluster.by_role[route.sender if isinstance(route.sender, int) else 0].raft
     header = own_header(raft)

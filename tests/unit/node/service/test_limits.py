@@ -32,7 +32,7 @@ class Connection:
     def __init__(self, server: ClientServer, token: str) -> None:
         self.received: list[Any] = []
         self.served = server.serve(self, Caller(token, "a test", Rights(read=("",))))
-        self.served.on_message(m.encode(m.Hello(str(id(self)))))
+        self.served.on_message(m.encode(m.Hello(str(id(self)), "Coordination")))
         self.received.clear()
 
     def send(self, message: bytes) -> bool:

@@ -62,7 +62,7 @@ async def program(
     node: Node[Any], rights: Rights = WORKER, token: str = "ann"
 ) -> AsyncIterator[Cluster]:
     """An unchanged client."""
-    client = Client(data_directory="", timeout=60)
+    client = Client(Coordination, data_directory="", timeout=60)
     client._connector = MemoryConnector([node], Random(0), Caller(token, "a test", rights))
     async with client:
         yield Cluster(client, ttl=600)
@@ -87,7 +87,7 @@ class Attacker:
         self.served = server.serve(self, Caller(token, "a test", rights))
         self.session = f"{token}/x"
         if hello is not None or isinstance(node.state, Coordination):
-            self.tell(hello or m.Hello("x"))
+            self.tell(hello or m.Hello("x", "Coordination"))
 
     def send(self, message: bytes) -> bool:
         decoded = m.decode_from_member(message)
@@ -290,7 +290,7 @@ async def test_a_token_cannot_use_the_session_of_another() -> None:
         ((name, session),) = node._machine.sessions.clients.items()
         (number,) = session.outcomes
         for hello in (name, name.partition("/")[2], f"../{name}"):
-            eve = Attacker(node, hello=m.Hello(hello))
+            eve = Attacker(node, hello=m.Hello(hello, "Coordination"))
             mine = c.Put("jobs/a", "1")
             replay = SessionCommands(name, number, 0, (m.encode(mine),))
             (stolen,) = (await eve.exchange(m.Propose(number, m.encode(replay)))).outcomes
@@ -365,7 +365,7 @@ async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
         for request in (buy, r.GetState(60)):
             assert not await without.may_call(request)
             assert await Attacker(node, Rights(propose=True)).may_call(request)
-        assert node.state.buyers == ["client:eve/"]
+        assert node.state.buyers == ["client:eve"]
 
 
 # --- an unchanged client --------------------------------------------------------------------------

@@ -53,6 +53,7 @@ GROUPS: Final = {
         "watch": Lazy("node._cli.values:watch", "print changes to keys as they happen"),
         "lock": Lazy("node._cli.lock:run", "run a command while holding a lock"),
         "propose": Lazy("node._cli.state:propose", "apply a command to the state"),
+        "query": Lazy("node._cli.state:query", "run a query of the state"),
         "state": Lazy("node._cli.state:state", "print the replicated state as JSON"),
     },
     "cluster": {

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from wraft.core._config import PROCESS, Config
 from wraft.core._context import Context, StableRandom
-from wraft.core._state_machine.commands import NEW_ID, Call, command
+from wraft.core._state_machine.commands import NEW_ID, Call, Query, command, query
 from wraft.core._types import NodeId, Role, is_keeper, name_of
 from wraft.core.errors import (
     CommandFailed,
@@ -18,6 +18,7 @@ from wraft.core.errors import (
     OperationRefused,
     OutcomeUnknown,
     Overloaded,
+    QueryFailed,
     RaftError,
     Refused,
     Stopped,
@@ -74,6 +75,8 @@ __all__ = [
     "OperationRefused",
     "OutcomeUnknown",
     "Overloaded",
+    "Query",
+    "QueryFailed",
     "QueuedCommand",
     "RaftError",
     "Refused",
@@ -92,4 +95,5 @@ __all__ = [
     "is_keeper",
     "name_of",
     "prepare_bootstrap",
+    "query",
 ]

@@ -123,8 +123,8 @@ class Context:
     ) -> None:
         self.sender: Final = sender
         """Who proposed the command: a person's id in a page, and otherwise the member's id. It is
-        "" for a timer, and "client:" followed by a name for a client that is not a member. If the
-        client has a token, its name begins with the token's id and "/".
+        "" for a timer, and "client:" for a client that is not a member, followed by the id of its
+        token, if any.
         """
         self.is_owner: Final = is_owner
         """Whether the sender was an owner of the page's data when they proposed the command. It

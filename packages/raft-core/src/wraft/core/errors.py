@@ -12,6 +12,7 @@ RaftError
 |-- CommandFailed              State.apply raised an exception for this command
 |   |-- Refused                the State refused the command, which is a normal outcome
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
+|-- QueryFailed                a member could not answer a client's query
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
 |-- OutcomeUnknown             the command may or may not be applied
 |-- Stopped                    the member is not running
@@ -90,6 +91,10 @@ class QuotaExceeded(CommandFailed):
 
     Commands that do not make the state larger still work: see ``docs/how_to/quota.md``.
     """
+
+
+class QueryFailed(RaftError):
+    """A client's query raised an exception, took too long, or has a result that cannot be sent."""
 
 
 class OperationRefused(RaftError):

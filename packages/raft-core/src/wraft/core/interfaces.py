@@ -299,6 +299,10 @@ class VersionedState(Protocol):
     a deterministic static method ``migrate(data, version)``. It receives the stored fields as
     builtins and the ``state_version`` of the program that stored them, and returns them in the
     current format. A field that is still unknown or missing is an error.
+
+    Each member runs ``migrate`` when it restarts, so it may change only the form of the data. To
+    change values, define a deterministic method ``on_upgrade(self, version)``. All members call it
+    at the same entry, when the cluster switches to that version.
     """
 
     @property

@@ -15,8 +15,8 @@ from wraft.core._consensus import log
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._driver.proposals import Proposals
-from wraft.core._state_machine.commands import Guess, NotOptimistic, commands_of
-from wraft.core._state_machine.failures import command_failure
+from wraft.core._state_machine.commands import Guess, NotOptimistic, QueryOf, commands_of
+from wraft.core._state_machine.failures import command_failure, encode_failure
 from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core._state_machine.stored import (
     CommandDecoder,
@@ -46,6 +46,7 @@ from wraft.core._types import (
     term_text,
 )
 from wraft.core._wire.messages import (
+    APPLIED,
     EXPIRED,
     FAILED,
     NO_HEADER,
@@ -74,6 +75,7 @@ if TYPE_CHECKING:
         is_removed,
     )
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
+    from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.copying import copy_of
     from wraft.core._state_machine.introspection import (
         app_name_of,
@@ -93,7 +95,7 @@ if TYPE_CHECKING:
     )
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
     from wraft.core._state_machine.unstorable import export_json
-    from wraft.core._state_machine.values import difference
+    from wraft.core._state_machine.values import ValueChanged, difference
     from wraft.core._wire.codec import (
         decode_any_message,
         decode_header,
@@ -116,6 +118,7 @@ else:
             "is_removed",
         ],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
+        "_state_machine.codec": ["Codec"],
         "_state_machine.copying": ["copy_of"],
         "_state_machine.introspection": [
             "app_name_of",
@@ -135,7 +138,7 @@ else:
         ],
         "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
         "_state_machine.unstorable": ["export_json"],
-        "_state_machine.values": ["difference"],
+        "_state_machine.values": ["ValueChanged", "difference"],
         "_wire.codec": [
             "decode_any_message",
             "decode_header",

@@ -1,13 +1,13 @@
 """Run cluster members in ordinary Python processes, without a browser.
 
-Use `Member` in programs and `wraft.node.testing.LocalCluster` in tests.
+Use `Client` or `Member` in programs, and `wraft.node.testing.LocalCluster` in tests.
 """
 
 from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from wraft.node._client.client import Client
+    from wraft.node._client.client import BlockingClient, Client
     from wraft.node._errors import (
         ClientRejected,
         DataDirectoryInUse,
@@ -50,6 +50,7 @@ __version__ = "0.1.0"
 
 __all__ = [
     "ALL_RIGHTS",
+    "BlockingClient",
     "Client",
     "ClientRejected",
     "ClientToken",

@@ -33,7 +33,7 @@ class NotConnected(NodeError):
 
 
 class ClientRejected(NotConnected):
-    """The members rejected the client's token, or do not run `Coordination`."""
+    """The members rejected the client's token, or run another State."""
 
 
 class RequestFailed(NodeError):
@@ -45,6 +45,10 @@ class RequestFailed(NodeError):
         """An `ExitCode`."""
         self.error = error
         """The class name of the exception that the member raised."""
+
+
+class UnknownQuery(errors.QueryFailed):
+    """The member's program lacks a query or one of its parameters. Another member may have it."""
 
 
 WAITING_FOR_DISK: Final = "WaitingForDisk"

@@ -35,6 +35,7 @@ from wraft.core import (
 from wraft.core.errors import NondeterminismError
 from wraft.core.interfaces import S_co
 from wraft.core.unstable import check_number, check_type
+from wraft.node._client.client import Client
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network, keeper_part, parts_of
 from wraft.node._service.rights import ALL_RIGHTS, Rights
@@ -122,7 +123,7 @@ class LocalCluster(Generic[S_co]):
             serve_introducer(keep=str(self._directory / f"keeper-{number}"))
             for number in range(keepers)
         ]
-        self._servers = AsyncExitStack()
+        self._servers, self._clients = AsyncExitStack(), AsyncExitStack()
         self._addresses: dict[int, str] = {}
         """The most recent TCP address of each member."""
         self._keeper_parts: dict[int, KeeperTransport] = {}
@@ -188,6 +189,7 @@ class LocalCluster(Generic[S_co]):
 
     async def _stop(self) -> None:
         async def stop_all() -> None:
+            await self._clients.aclose()
             async with self._servers, asyncio.TaskGroup() as tasks:
                 for number in self.running:
                     tasks.create_task(self.kill(number))
@@ -309,12 +311,23 @@ class LocalCluster(Generic[S_co]):
     async def create_token(
         self, rights: Rights = ALL_RIGHTS, *, name: str = "", expires: float | None = None
     ) -> str:
-        """Return a token for `Client(cluster.addresses, token)`. See `Tokens.create`.
+        """Return a token for a `Client` at `addresses`. See `Tokens.create`.
 
         `Tokens(cluster.leader)` lists and revokes tokens. `advance` makes them expire.
         """
         tokens = Tokens(await self.wait_for_leader())
         return await tokens.create(rights, name=name, expires=expires, timeout=self.timeout)
+
+    async def client(self, rights: Rights = ALL_RIGHTS) -> Client[S_co]:
+        """Return a connected client with a token of its own. It is closed with the cluster.
+
+        :raises InvalidConfig: the members use WebRTC, which clients cannot
+        """
+        if self._server is not None:
+            raise InvalidConfig('a client needs transport="tcp"')
+        token = await self.create_token(rights)
+        client = Client(self._state, self.addresses, token, timeout=self.timeout)
+        return await self._clients.enter_async_context(client)
 
     def advance(self, seconds: float) -> None:
         """Advance the members' wall clocks, so that a test need not wait for `Context.call_at`.

@@ -1,9 +1,10 @@
 """A single replica of a State, without a cluster, an event loop or a real clock."""
 
-from typing import Any, Generic, TypeVar, overload
+from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
 from wraft.core._driver.proposals import require_proposable
+from wraft.core._state_machine.commands import QueryOf
 from wraft.core._state_machine.copying import copy_into
 from wraft.core._state_machine.sessions import (
     NO_COMMANDS,
@@ -13,7 +14,8 @@ from wraft.core._state_machine.sessions import (
 )
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import TIMER_INTERVAL
-from wraft.core.errors import CommandFailed, NondeterminismError
+from wraft.core._state_machine.values import ValueChanged
+from wraft.core.errors import CommandFailed, NondeterminismError, QueryFailed
 from wraft.core.interfaces import HasApplyState, SnapshotState
 
 S_co = TypeVar("S_co", covariant=True)
@@ -110,6 +112,23 @@ class Replica(Generic[S_co]):
             raise error from cause
         self._raise_failure()
         return result
+
+    def read(self, query: QueryOf[S_co, R]) -> R:
+        """Return the result of a ``@query``, as a client would get it. Its exceptions propagate.
+
+        :raises TypeError: it is not a query of this state, or an argument would change on the way
+        :raises QueryFailed: its result would change on the way
+        :raises NondeterminismError: it has changed the state
+        """
+        codec = self.machine.own.codec
+        received = codec.encode_query(query)[0]
+        result = codec.run(received, self.state)
+        self.check_unchanged()
+        try:
+            data = codec.encode_result(received, result)
+        except ValueChanged as error:
+            raise QueryFailed(f"the result of {type(received).__name__} {error}") from None
+        return cast("R", codec.run(received.__command__.decode_result, data))
 
     def advance(self, seconds: float) -> None:
         """Advance the clock. Each timer fires exactly on time, as if the cluster were always up.

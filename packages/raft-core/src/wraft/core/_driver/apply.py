@@ -161,7 +161,7 @@ def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
     """Apply a configuration's state version, release and quota, and any new generation."""
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
-        machine.use_version(configuration.state_version)
+        machine.upgrade_to(configuration.state_version)
         machine.use_release(configuration.release)
         machine.quota_bytes = configuration.quota_bytes
         machine.timeline.cluster = configuration.cluster

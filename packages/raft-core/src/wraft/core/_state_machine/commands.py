@@ -1,4 +1,4 @@
-"""``@command``: turns the methods of a State into commands.
+"""``@command`` and ``@query``: turn the calls of a State's methods into values.
 
 Each method gets a frozen Struct whose fields are its parameters and whose tag is its name. The log
 holds ``{"type": "play", "card": 7}``, just as for a State that defines its own types and ``apply``.
@@ -22,6 +22,7 @@ from typing import (
     NoReturn,
     ParamSpec,
     Protocol,
+    TypeAlias,
     TypeVar,
     cast,
     get_type_hints,
@@ -65,6 +66,22 @@ class Call(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
     """The ``CommandMethod`` that created it."""
 
 
+class Query(msgspec.Struct, Generic[S_contra, R_co], frozen=True):
+    """A query as a value: ``Table.hand("ann")`` is a ``Query[Table, list[int]]``."""
+
+    __command__: ClassVar[Any]
+    """The ``QueryMethod`` that created it."""
+
+    def __call__(self, state: S_contra, /) -> R_co:
+        """Run it on a state."""
+        result: R_co = getattr(state, self.__command__.name)(**asdict(self))
+        return result
+
+
+QueryOf: TypeAlias = Query[S, R] | Callable[[], Query[S, R]]
+"""A query. One that needs no arguments need not be called: ``Table.winner``."""
+
+
 class Guess(Context):
     """The context in which a pending command is applied optimistically to a copy of the state."""
 
@@ -89,68 +106,55 @@ class BoundCommand(Protocol[P, R_co]):
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Awaitable[R_co]: ...
 
 
-class CommandMethod(Generic[P, R]):
-    """A method decorated with ``command``."""
+class Method(Generic[P, R]):
+    """A method whose calls are values that can be sent: a command or a query."""
 
-    def __init__(
-        self,
-        function: Callable[..., R],
-        *,
-        since: int | Mapping[str, int] = 0,
-        optimistic: bool = True,
-        timer_only: bool = False,
-    ) -> None:
+    _base: ClassVar[type]
+    """The base class of its calls."""
+
+    def __init__(self, function: Callable[..., R]) -> None:
+        self._noun = "command" if self._base is Call else "query"
         if not inspect.isfunction(function):
-            raise InvalidState(f"@command needs a plain method, not {function!r}")
+            raise InvalidState(f"@{self._noun} needs a plain method, not {function!r}")
         update_wrapper(self, function)
         self.function: Callable[..., R] = function
         self.name = function.__name__
-        self.timer_only = timer_only
         self.decimal_context = decimal.getcontext()
         """That of the import, which the member's thread may not see."""
-        self._optimistic = optimistic
         _UNBOUND.add((function.__module__, function.__qualname__))
         self._title = function.__qualname__.rpartition("<locals>.")[2]
         self._owner: type | None = None
+        self._namespace: dict[str, object] = {}
+        """More attributes for the class of its calls."""
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
             raise self._invalid("must be a plain function, without async or yield")
-        parameters = list(inspect.signature(function, **_FORWARD_REFERENCES).parameters.values())
-        if len(parameters) < 2 or parameters[1].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
-            raise self._lacks_context()
-        self._context = parameters[1].name
-        self._signature = inspect.Signature(parameters[2:])
-        for parameter in parameters[2:]:
+        parameters = list(inspect.signature(function, **_FORWARD_REFERENCES).parameters.values())[
+            1:
+        ]
+        self._context = ""
+        if self._base is Call:
+            if not parameters or parameters[0].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
+                raise self._lacks_context()
+            self._context = parameters.pop(0).name
+        self._signature = inspect.Signature(parameters)
+        for parameter in parameters:
             if parameter.kind not in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
                 raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
             if parameter.name == "state_version":
                 raise self._invalid("cannot take state_version: give it another name")
-        self._ids = {one.name: n for n, one in enumerate(parameters[2:]) if one.default is NEW_ID}
+        self._ids = {one.name: n for n, one in enumerate(parameters) if one.default is NEW_ID}
         """The position of each parameter whose default is ``NEW_ID``."""
-        self._positional = [p.name for p in parameters[2:] if p.kind is not p.KEYWORD_ONLY]
-        self._defaults = {p.name: p.default for p in parameters[2:] if p.default is not p.empty}
-        self._is_plain = not self._defaults and len(self._positional) == len(parameters[2:])
+        self._positional = [p.name for p in parameters if p.kind is not p.KEYWORD_ONLY]
+        self._defaults = {p.name: p.default for p in parameters if p.default is not p.empty}
+        self._is_plain = not self._defaults and len(self._positional) == len(parameters)
         """Whether ``call_type`` has the method's own signature, which is much faster."""
-        self._since = since
-        for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
-            if type(version) is not int or version < 0:
-                raise self._invalid(f"has since={since!r}, but a version is a whole number")
-            known = self._signature.parameters.get(name)
-            if name and (known is None or known.default in (known.empty, NEW_ID)):
-                raise self._invalid(f"has since={since!r}, but no parameter {name} with a default")
 
     def __set_name__(self, owner: type, name: str) -> None:
         self._owner = owner
         _UNBOUND.discard((self.function.__module__, self.function.__qualname__))
 
-    @overload
-    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
-    @overload
-    def __get__(self, state: object, owner: type | None = None, /) -> BoundCommand[P, R]: ...
-    def __get__(self, state: object, owner: type | None = None, /) -> Any:
-        return self if state is None else partial(self._call_method, state)
-
-    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[Any, R]:
-        """Return the command as a value. :raises TypeError: the arguments do not match."""
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Any:
+        """Return the call as a value. :raises TypeError: the arguments do not match."""
         if self._is_plain and len(args) == len(self._positional) and not kwargs:
             return self.call_type(*args)
         if self._ids:
@@ -184,31 +188,8 @@ class CommandMethod(Generic[P, R]):
                 draw = randbelow if context is None else context.random.randrange
                 kwargs[name] = f"{draw(2**64):016x}"
 
-    def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
-        context = args[0] if args else kwargs.get(self._context)
-        if not isinstance(context, Context):
-            raise TypeError(
-                f"to propose {self.name} or set a timer for it, use the class: {self._title}. "
-                f"Inside another command, pass the context: self.{self.name}(context, ...)"
-            )
-        if not self._optimistic and isinstance(context, Guess):
-            raise NotOptimistic
-        if self._ids:
-            self.fill_ids(args[1:], kwargs, context)
-        return self.function(state, *args, **kwargs)
-
-    def apply(self, state: object, call: Call[Any, R], context: Context) -> R:
-        """Call the method with the arguments in ``call``."""
-        if self.timer_only and context.sender:
-            raise Refused(f"Only a timer can run {self.name}.")
-        if not self._optimistic and isinstance(context, Guess):
-            raise NotOptimistic
-        if self._is_plain:
-            return self.function(state, context, *astuple(call))
-        return self.function(state, context, **asdict(call))
-
     @cached_property
-    def call_type(self) -> type[Call[Any, R]]:
+    def call_type(self) -> Any:
         """The Struct type of its calls. :raises InvalidState: msgspec cannot decode a parameter."""
         fields: list[Any] = []
         for name, parameter in self._signature.parameters.items():
@@ -221,16 +202,12 @@ class CommandMethod(Generic[P, R]):
             else:
                 fields.append((name, self._hints[name], default))
             self._decoder(self._hints[name], name)
-        since = self._since
-        made: Any = msgspec.defstruct(
+        return msgspec.defstruct(
             self.name,
             fields,
-            bases=(Call,),
+            bases=(self._base,),
             module=self.function.__module__,
-            namespace={
-                "__command__": staticmethod(self),
-                "state_version": since if isinstance(since, int) else property(self._version_of),
-            },
+            namespace={"__command__": staticmethod(self), **self._namespace},
             tag=self.name,
             rename={"type": "type_"},  # "type" holds the tag.
             kw_only=not self._is_plain,
@@ -238,7 +215,6 @@ class CommandMethod(Generic[P, R]):
             omit_defaults=True,
             forbid_unknown_fields=True,
         )
-        return made  # type: ignore[no-any-return]  # made at run time
 
     @cached_property
     def parameter_types(self) -> dict[str, Any]:
@@ -256,18 +232,6 @@ class CommandMethod(Generic[P, R]):
         return self._decoder(self.result_type, "its result").decode
 
     @property
-    def latest_version(self) -> int:
-        """The highest version in ``since``."""
-        since = self._since
-        return since if isinstance(since, int) else max(since.values(), default=0)
-
-    def _version_of(self, call: Call[Any, R]) -> int:
-        assert not isinstance(self._since, int)  # noqa: S101 - see call_type
-        sent = msgspec.to_builtins(call)
-        used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)
-        return max(used, default=0)
-
-    @property
     def _names(self) -> list[str]:
         return list(self._signature.parameters)
 
@@ -282,7 +246,7 @@ class CommandMethod(Generic[P, R]):
                 f"has annotations that cannot be resolved ({error}): define or import its types "
                 "at the top level of the module"
             ) from error
-        if hints.get(self._context) is not Context:
+        if self._context and hints.get(self._context) is not Context:
             raise self._lacks_context()
         for name in self._names:
             if name not in hints:
@@ -308,7 +272,89 @@ class CommandMethod(Generic[P, R]):
         return self._invalid(f"must start with: def {self.name}(self, context: Context, ...)")
 
     def _invalid(self, error: str) -> InvalidState:
-        return InvalidState(f"the command {self._title} {error}")
+        return InvalidState(f"the {self._noun} {self._title} {error}")
+
+
+class CommandMethod(Method[P, R]):
+    """A method decorated with ``command``."""
+
+    _base = Call
+
+    def __init__(
+        self,
+        function: Callable[..., R],
+        *,
+        since: int | Mapping[str, int] = 0,
+        optimistic: bool = True,
+        timer_only: bool = False,
+    ) -> None:
+        super().__init__(function)
+        self.timer_only = timer_only
+        self._optimistic = optimistic
+        self._since = since
+        for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
+            if type(version) is not int or version < 0:
+                raise self._invalid(f"has since={since!r}, but a version is a whole number")
+            known = self._signature.parameters.get(name)
+            if name and (known is None or known.default in (known.empty, NEW_ID)):
+                raise self._invalid(f"has since={since!r}, but no parameter {name} with a default")
+        version_of = since if isinstance(since, int) else property(self._version_of)
+        self._namespace["state_version"] = version_of
+
+    @overload
+    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
+    @overload
+    def __get__(self, state: object, owner: type | None = None, /) -> BoundCommand[P, R]: ...
+    def __get__(self, state: object, owner: type | None = None, /) -> Any:
+        return self if state is None else partial(self._call_method, state)
+
+    def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
+        context = args[0] if args else kwargs.get(self._context)
+        if not isinstance(context, Context):
+            raise TypeError(
+                f"to propose {self.name} or set a timer for it, use the class: {self._title}. "
+                f"Inside another command, pass the context: self.{self.name}(context, ...)"
+            )
+        if not self._optimistic and isinstance(context, Guess):
+            raise NotOptimistic
+        if self._ids:
+            self.fill_ids(args[1:], kwargs, context)
+        return self.function(state, *args, **kwargs)
+
+    def apply(self, state: object, call: Call[Any, R], context: Context) -> R:
+        """Call the method with the arguments in ``call``."""
+        if self.timer_only and context.sender:
+            raise Refused(f"Only a timer can run {self.name}.")
+        if not self._optimistic and isinstance(context, Guess):
+            raise NotOptimistic
+        if self._is_plain:
+            return self.function(state, context, *astuple(call))
+        return self.function(state, context, **asdict(call))
+
+    @property
+    def latest_version(self) -> int:
+        """The highest version in ``since``."""
+        since = self._since
+        return since if isinstance(since, int) else max(since.values(), default=0)
+
+    def _version_of(self, call: Call[Any, R]) -> int:
+        assert not isinstance(self._since, int)  # noqa: S101 - see call_type
+        sent = msgspec.to_builtins(call)
+        used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)
+        return max(used, default=0)
+
+
+class QueryMethod(Method[P, R]):
+    """A method decorated with ``query``."""
+
+    _base = Query
+
+    @overload
+    def __get__(self, state: None, owner: type[S], /) -> Callable[P, Query[S, R]]: ...
+    @overload
+    def __get__(self, state: object, owner: type | None = None, /) -> Callable[P, R]: ...
+    def __get__(self, state: object, owner: type | None = None, /) -> Any:
+        return self if state is None else partial(self.function, state)
 
 
 if TYPE_CHECKING:
@@ -353,6 +399,33 @@ def command(method: Any = None, /, **options: Any) -> Any:
     return CommandMethod(method, **options)
 
 
+def query(method: Callable[Concatenate[Any, P], R], /) -> QueryMethod[P, R]:
+    """Declare a method of a State as a query, which clients may call.
+
+    For example::
+
+        @query
+        def hand(self, player: str) -> list[int]: ...
+
+    ``Table.hand("ann")`` is then the query as a value, for ``read`` on a ``Node``, a ``Client`` or
+    a ``Replica``. On a state, it stays an ordinary method. Annotate it like a command. It must be
+    fast, since it runs in a member's event loop, and it cannot change the state.
+
+    :raises InvalidState: see ``command``
+    """
+    return QueryMethod(method)
+
+
+def as_query(given: Any) -> Any:
+    """Return the value of a ``QueryOf``, and anything else unchanged."""
+    return given() if isinstance(given, QueryMethod) else given
+
+
+def queries_of(kind: type) -> dict[str, QueryMethod[..., Any]]:
+    """Like ``commands_of``, for queries."""
+    return _methods_of(kind, QueryMethod, "query")
+
+
 def _is_empty(value: object) -> bool:
     return type(value) in (list, dict, set) and not value
 
@@ -371,24 +444,28 @@ def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
 
     :raises InvalidState: a command is shadowed by something that is not a command
     """
-    found: dict[str, CommandMethod[..., Any]] = {}
+    return _methods_of(kind, CommandMethod, "command")
+
+
+def _methods_of(kind: type, wanted: type[Method[..., Any]], noun: str) -> dict[str, Any]:
+    found: dict[str, Any] = {}
     for base in reversed(kind.__mro__):
         for name, value in vars(base).items():
-            if isinstance(value, CommandMethod):
+            if isinstance(value, wanted):
                 if value.name != name:
                     raise InvalidState(f"{base.__name__}.{name} is an alias of {value.name}")
                 found[name] = value
             elif callable(value) and (base.__module__, f"{base.__qualname__}.{name}") in _UNBOUND:
                 raise InvalidState(
-                    f"{base.__name__}.{name} has a decorator above @command: put @command first"
+                    f"{base.__name__}.{name} has a decorator above @command or @query: put it below"
                 )
             elif name in found:
-                raise InvalidState(f"{base.__name__}.{name} hides a command: add @command")
+                raise InvalidState(f"{base.__name__}.{name} hides a {noun}: add @{noun}")
     # Python treats a method with the same name as a field as that field's default.
     defaults = kind.__struct_defaults__ if issubclass(kind, msgspec.Struct) else ()
-    both = [value.name for value in defaults if isinstance(value, CommandMethod)]
+    both = [value.name for value in defaults if isinstance(value, wanted)]
     for attribute in ("__struct_fields__", "__dataclass_fields__"):
         both += found.keys() & set(getattr(kind, attribute, ()))
     if both:
-        raise InvalidState(f"{kind.__name__}.{both[0]} is a field and a command: rename one")
+        raise InvalidState(f"{kind.__name__}.{both[0]} is a field and a {noun}: rename one")
     return found

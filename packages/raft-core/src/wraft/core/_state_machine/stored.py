@@ -12,10 +12,11 @@ comparison with the type.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
-from msgspec import ValidationError, inspect
+from msgspec import DecodeError, ValidationError, inspect
 
 from wraft.core._state_machine.digest import types_in
 from wraft.core._state_machine.isolation import isolated
@@ -78,10 +79,12 @@ class StateDecoder:
     """Decodes the fields of a State.
 
     :param version: the ``state_version`` of this program
+    :param is_rolling: members run ``migrate`` at different entries, so it must not change values
     :raises TypeError: msgspec cannot decode this type
     """
 
-    def __init__(self, kind: type, version: int = 0) -> None:
+    def __init__(self, kind: type, version: int = 0, *, is_rolling: bool = False) -> None:
+        self._is_rolling = is_rolling
         self._name = kind.__name__
         self._version = version
         self._type = inspect.type_info(kind)
@@ -106,9 +109,30 @@ class StateDecoder:
                 return state
         fitted = self.fit(_decode_builtins(data), written_by)
         try:
-            return self._decode(_encode(fitted))
+            state = self._decode(_encode(fitted))
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
+        if self._is_rolling and written_by < self._version and isinstance(fitted, dict):
+            self._require_same_values(_decode_builtins(data), fitted, state)
+        return state
+
+    def _require_same_values(self, stored: Any, migrated: dict[str, Any], state: Any) -> None:
+        """Reject a change to a field that could have been loaded as it was."""
+        for name in stored.keys() & migrated.keys() if isinstance(stored, dict) else ():
+            unconverted = {**migrated, name: stored[name]}
+            if stored[name] == migrated[name] or any(_differences(unconverted, self._type)):
+                continue
+            with suppress(DecodeError):
+                if self._decode(_encode(unconverted)) == state:
+                    continue
+                break
+        else:
+            return
+        raise SchemaMismatch(
+            f"{self._name}.migrate changes the values in `{name}`, but each member runs it at "
+            "another entry, when it restarts. Change them in on_upgrade(self, version) instead, or "
+            "rename the field if only its form changes. The stored data is unchanged"
+        )
 
     def fit(self, stored: Any, written_by: int) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.

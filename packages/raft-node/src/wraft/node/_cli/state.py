@@ -1,4 +1,4 @@
-"""`wraft propose` and `wraft state` work with any State, using JSON for commands and results."""
+"""`wraft propose`, `query` and `state` work with any State, using JSON for their values."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from wraft.node._cli.subcommand import (
     write_json,
 )
 from wraft.node._client.command_connection import call_member
-from wraft.node._member.requests import GetState, Propose
+from wraft.node._member.requests import GetState, Propose, RunQuery
 from wraft.transport.common import JsonDecoder
 
 
@@ -36,6 +36,19 @@ def propose(options: Options, command_json: str) -> None:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
     result = call_member(find_member(options), Propose(command, options.timeout))
     write_json(result)
+
+
+@click.command(cls=Subcommand)
+@click.argument("name")
+@click.argument("arguments", metavar="[JSON]", default="{}")
+@request_options()
+def query(options: Options, name: str, arguments: str) -> None:
+    """Run the state's query NAME, and print its result.
+
+    JSON has the query's arguments, such as {"seat": "A1"}.
+    """
+    request = RunQuery(name, arguments.encode(errors="replace"), options.timeout)
+    write_json(call_member(find_member(options), request))
 
 
 @click.command(cls=Subcommand)

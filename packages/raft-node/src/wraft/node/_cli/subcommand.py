@@ -13,7 +13,7 @@ import click
 import msgspec
 
 from wraft.cli.unstable.options import Command, Decorator, combine, hide_secrets, option
-from wraft.coordination import CoordinationError
+from wraft.coordination import Coordination, CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.unstable import MAX_COUNT, printable
 from wraft.node._client.client import Client, Connector, connector
@@ -223,11 +223,11 @@ def _credential(options: Options, *, takes_token: bool) -> ClientToken | Sequenc
     return cluster_keys(options.key_file)
 
 
-def make_client(options: Options) -> Client:
+def make_client(options: Options) -> Client[Coordination]:
     """Return an unconnected client for these options. Raises the same errors as `find_member`."""
     server = _server(options)
     if server is None:
-        return Client(data_directory=data_directory(options), timeout=options.timeout)
+        return Client(Coordination, data_directory=data_directory(options), timeout=options.timeout)
     if options.key_file is not None:
         raise InvalidArgument(
             "this command takes a token, not the cluster key: pass --token-file FILE. `wraft token "
@@ -235,7 +235,7 @@ def make_client(options: Options) -> Client:
         )
     token = _token(options.token_file)
     with _errors_of_server():
-        return Client(server, token, timeout=options.timeout)
+        return Client(Coordination, server, token, timeout=options.timeout)
 
 
 @contextmanager

@@ -10,7 +10,7 @@ from math import inf
 from typing import Final, TypeVar
 
 from wraft.core import Config, RaftError
-from wraft.core.unstable import NOT_LEADER, Answer, Outcome, Proposals, Proposed
+from wraft.core.unstable import APPLIED, NOT_LEADER, Answer, Outcome, Proposals, Proposed
 from wraft.node._service.messages import Answers, Applied, LeaderChanged, Propose, Welcome, encode
 from wraft.node._service.rights import session_name
 
@@ -59,7 +59,11 @@ class Batches:
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
         now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
         request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
-        return await self._wait(answered, (request,))
+        outcome = await self._wait(answered, (request,))
+        if outcome.status == APPLIED and state_version > self._state_version:
+            # The cluster has switched, so such commands may share a batch.
+            self._state_version = state_version
+        return outcome
 
     async def propose_many(
         self,

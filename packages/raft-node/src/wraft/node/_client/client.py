@@ -1,4 +1,4 @@
-"""`Client` gives programs that are not members access to a coordination cluster."""
+"""`Client` gives programs that are not members access to a cluster's State."""
 
 from __future__ import annotations
 
@@ -7,7 +7,15 @@ import logging
 import os
 import socket
 import threading
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import (
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Coroutine,
+    Iterable,
+    Iterator,
+    Sequence,
+)
 from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
@@ -15,16 +23,27 @@ from functools import cache, partial
 from itertools import count
 from random import SystemRandom
 from types import TracebackType
-from typing import Any, Final, Protocol, Self, TypeVar, get_type_hints
+from typing import Any, Final, Generic, Protocol, Self, TypeVar, get_type_hints, overload
 
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination.unstable import Access, Command, GetRevision, Query, with_owner
-from wraft.core import MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
-from wraft.core.unstable import FAILED, NodeThread, Outcome, command_failure
+from wraft.coordination import Coordination
+from wraft.coordination.unstable import Access, with_owner
+from wraft.coordination.unstable import Query as CoordinationQuery
+from wraft.core import Call, MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
+from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
+from wraft.core.unstable import (
+    FAILED,
+    Codec,
+    NodeThread,
+    Outcome,
+    QueryOf,
+    app_name_of,
+    command_failure,
+)
 from wraft.node._client.batches import Batches
-from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied
+from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
 from wraft.node._service.control_socket import LocalConnector, NotRunning
 from wraft.node._service.messages import (
     PAGE_BYTES,
@@ -43,11 +62,13 @@ from wraft.node._service.messages import (
     SnapshotInstalled,
     Welcome,
     decode_from_member,
+    digest_of,
     encode,
 )
 from wraft.transport.common.unstable.client_token import ClientToken
 from wraft.transport.common.unstable.dialing import retry_delay
 
+C = TypeVar("C")
 T = TypeVar("T")
 
 _CLOSE_TIMEOUT: Final = 1.0
@@ -63,17 +84,31 @@ _CHECK_TIMEOUT: Final = (1.5, 12.0)
 """The minimum and maximum timeout of that read, in seconds. It grows in a slow cluster, where
 reconnecting would only add to the load."""
 
+_MEMBERS_TO_TRY: Final = 5
+_SEARCH_PAUSE: Final = 5.0
+"""Seconds after a search for a query has failed before the next one, which delays other calls."""
+_DENIED: Final = f"{PermissionDenied.__name__}: ".encode()
+
 _log = logging.getLogger("wraft.node")
 
 
-class Client:
-    """Connects a program that is not a member to a cluster running the `Coordination` State.
+class _OfApplyState(Protocol[Command_contra, Result_co]):
+    """Annotates `self` in the overloads that take their types from the State's `apply`."""
 
-        async with Client("db1.example:7400", token) as client:
-            await Cluster(client).put("colour", "red")
+    @property
+    def _blank(self) -> ApplyState[Command_contra, Result_co]: ...
 
-    In synchronous code, use `BlockingCluster(client)`. The client then connects on the first call,
-    and reconnects in each forked process. Use `with client` to connect and disconnect explicitly.
+
+class Client(Generic[S_co]):
+    """Connects a program that is not a member to a cluster.
+
+        async with Client(Tickets, "db1.example:7400", token) as client:
+            await client.propose(Tickets.buy(2))
+            print(await client.read(Tickets.remaining))
+
+    For `Coordination`, pass the client to `Cluster`. In synchronous code, use `client.blocking()`
+    or `BlockingCluster(client)`. The client then connects on the first call, and reconnects in each
+    forked process. Use `with client` to connect and disconnect explicitly.
 
     The client talks to one member at a time and learns the addresses of the others. It fails over
     if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
@@ -86,6 +121,7 @@ class Client:
     When the token is revoked or expires, the client stops, and pending and later calls raise
     `Stopped` with the reason.
 
+    :param state: the State's class. It may be older or newer than the members'
     :param server: the address of a member, or several separated by commas
     :param token: the token itself (not a file name), from `wraft token create` or `Member.tokens`
     :param data_directory: connect to the local member in this directory instead of to `server`
@@ -93,6 +129,7 @@ class Client:
     :param timeout: the timeout of each call and of the first connection, in seconds. For a large
         response, it applies to each page
     :raises ValueError: the address or the token is malformed
+    :raises InvalidState: `state` is not the class of a State
     """
 
     _own_thread: LoopThread | None = None
@@ -112,11 +149,13 @@ class Client:
     _check_timeout = _CHECK_TIMEOUT[0]
     _cluster = ("", 0)
     """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
+    _search_at = 0.0
     _refusal = ""
     """Why the client rejected a member of another cluster. Cleared when it reaches its own."""
 
     def __init__(
         self,
+        state: Callable[[], S_co],
         server: str | Sequence[str] | None = None,
         token: str | None = None,
         *,
@@ -124,6 +163,13 @@ class Client:
         owner: str | None = None,
         timeout: float = 10.0,
     ) -> None:
+        if not callable(state):
+            raise errors.InvalidState(
+                "pass the State's class first: Client(Tickets, server, token)"
+            )
+        blank = self._blank = state()
+        self._codec, self._app = Codec(blank), app_name_of(blank)
+        self._is_coordination = isinstance(blank, Coordination)
         self._connector: Connector
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
@@ -159,7 +205,7 @@ class Client:
         self._queries = PendingQueries(self._send)
         self._reconnection = Reconnection(
             self._connector,
-            encode(Hello(self._batches.client)),
+            encode(Hello(self._batches.client, self._app)),
             on_message=self._on_message,
             on_lost=self._on_lost,
             on_failed=self._on_failed,
@@ -213,52 +259,69 @@ class Client:
         if self._own_thread is not None and self._process == os.getpid():
             self._own_thread.stop()
 
-    # --- the calls of a `MemberConnection` --------------------------------------------------------
+    def blocking(self) -> BlockingClient[S_co]:
+        """Return a blocking API, which is safe to use from any thread and after a fork."""
+        return BlockingClient(self)
 
-    @property
-    def owner(self) -> str:
-        """See `MemberConnection`. By default, a forked process gets a different name."""
-        return self._owner or f"{socket.gethostname()}:{os.getpid()}"
+    # --- commands ---------------------------------------------------------------------------------
 
-    async def propose(self, command: Command, /) -> int:
-        """See `MemberConnection`."""
+    @overload
+    async def propose(self, command: Call[S_co, T], /) -> T: ...
+    @overload
+    async def propose(self: _OfApplyState[C, T], command: C, /) -> T: ...
+    async def propose(self, command: Any, /) -> Any:
+        """Apply a command exactly once, and return its result. See `Node.propose` for errors.
+
+        :raises PermissionDenied: the token does not allow it; nothing was proposed
+        """
         self._require_running()
         data, version = self._encode(command), getattr(command, "state_version", 0)
         outcome = await self._explained(self._batches.propose(data, version, self._timeout))
-        if outcome.status == FAILED:
-            raise _failure(outcome)
-        return _decode_number(outcome.data)
+        return self._decode(outcome, command)
 
-    async def propose_many(self, commands: Sequence[Command], /) -> list[int | errors.RaftError]:
-        """See `MemberConnection`."""
+    @overload
+    async def propose_many(
+        self, commands: Iterable[Call[S_co, T]], /
+    ) -> list[T | errors.RaftError]: ...
+    @overload
+    async def propose_many(
+        self: _OfApplyState[C, T], commands: Iterable[C], /
+    ) -> list[T | errors.RaftError]: ...
+    async def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
+        """Apply commands in order, and return a result or an error for each.
+
+        See `Node.propose_many`.
+        """
         self._require_running()
-        data: list[bytes] = []
-        denied: dict[int, PermissionDenied] = {}
-        for place, command in enumerate(commands):
+        listed, encoded = tuple(commands), dict[int, bytes]()
+        results: list[Any] = [None] * len(listed)
+        for place, command in enumerate(listed):
             try:
-                data.append(self._encode(command))
+                encoded[place] = self._encode(command)
             except PermissionDenied as error:
-                denied[place] = error
-        version = max((getattr(command, "state_version", 0) for command in commands), default=0)
-        outcomes = await self._explained(self._batches.propose_many(data, version, self._timeout))
-        results: list[int | errors.RaftError] = [
-            _failure(each) if each.status == FAILED else _decode_number(each.data)
-            for each in outcomes
-        ]
-        for place, refusal in denied.items():
-            results.insert(place, refusal)
+                results[place] = error
+        version = max((getattr(command, "state_version", 0) for command in listed), default=0)
+        proposing = self._batches.propose_many([*encoded.values()], version, self._timeout)
+        for place, outcome in zip(encoded, await self._explained(proposing), strict=True):
+            try:
+                results[place] = self._decode(outcome, listed[place])
+            except errors.RaftError as error:
+                results[place] = error
         return results
 
-    def _encode(self, command: Command) -> bytes:
+    def _encode(self, command: Any) -> bytes:
         """Validate and encode a command, so that a bad one cannot fail its whole batch."""
-        try:
-            data = encode(command)
-            decoded = _decode_command(data)
-        except (OverflowError, DecodeError) as error:
-            raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
+        data = self._codec.encode_command(command)
+        if not self._is_coordination:
+            return data
         access = self._access
-        prepared = with_owner(self._caller, decoded) if access is None else access.prepare(decoded)
-        return data if prepared is decoded else encode(prepared)
+        prepared = with_owner(self._caller, command) if access is None else access.prepare(command)
+        return data if prepared is command else encode(prepared)
+
+    def _decode(self, outcome: Outcome, command: object) -> Any:
+        if outcome.status == FAILED and outcome.data.startswith(_DENIED):
+            raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
+        return self._codec.decode_outcome(outcome, command)
 
     async def _explained(self, proposing: Awaitable[T]) -> T:
         try:
@@ -268,8 +331,56 @@ class Client:
                 raise
             raise type(error)(f"{error}; no member is connected: {self._error}") from None
 
-    async def query(self, query: Query[T], /) -> T:
-        """See `MemberConnection`."""
+    # --- queries ----------------------------------------------------------------------------------
+
+    async def read(self, query: QueryOf[S_co, T], /) -> T:
+        """Run a `@query` on a member, as a linearizable read, and return its result.
+
+        :raises Refused: the query raised it
+        :raises QueryFailed: the query raised another exception or took too long, or no member's
+            program has it
+        :raises TooLarge: the result exceeds 16 MiB
+        :raises NoLeader: no member answered in time
+        :raises PermissionDenied: the token does not allow reading the State
+        :raises TypeError: this is not a query of the State, or an argument would change on the way
+        """
+        ask, decode = self._prepare(query)
+        return decode(await self._read(ask))
+
+    async def watch(self, query: QueryOf[S_co, T], /) -> AsyncIterator[T]:
+        """Yield the result of a `@query`, and then each time that it changes.
+
+        The first result is that of `read`, and so are the errors. After that, the watch outlasts
+        any outage and never returns to an earlier state. It skips results if they change more
+        often than every 50 ms, or if the member has many watches or slow ones.
+        """
+        ask, decode = self._prepare(query)
+        data = await self._read(ask)
+        while True:
+            yield (result := decode(data))
+            # Equal results may have different encodings, for example on another member.
+            previous = decode(data)
+            while result == previous:
+                self._require_running()
+                with suppress(NoLeader):
+                    data = await self._ask(replace(ask, wait=True, seen=digest_of(data)))
+                result = decode(data)
+
+    def _prepare(self, given: QueryOf[S_co, T]) -> tuple[Ask, Callable[[bytes], T]]:
+        query, data = self._codec.encode_query(given)
+        method = query.__command__
+
+        def decode(result: bytes) -> T:
+            try:
+                decoded: T = self._codec.run(method.decode_result, result)
+            except DecodeError as error:
+                message = f"the member's {method.name} has another type of result: {error}"
+                raise errors.QueryFailed(message) from error
+            return decoded
+
+        return Ask(0, data, wait=False, method=method.name), decode
+
+    async def _read(self, ask: Ask) -> bytes:
         self._require_running()
         reason = "no answer in time"
         try:
@@ -281,20 +392,49 @@ class Client:
 
                 while True:
                     try:
-                        answer: T = await self._queries.ask(query, wait=False, on_page=on_page)
+                        return await self._ask(ask, on_page)
                     except NoLeader as error:
                         reason = str(error)
-                    else:
-                        return answer
         except TimeoutError:
             if not self._is_served:
                 reason = f"no member is connected: {self._error}"
             raise NoLeader(f"{reason}: nothing was read") from None
 
-    async def wait(self, query: Query[T | None], /) -> T:
+    async def _ask(self, ask: Ask, on_page: Callable[[], None] = lambda: None) -> bytes:
+        """During a rolling update, look for a member whose program has the query."""
+        attempts = count(1)
+        while True:
+            try:
+                return await self._queries.ask(ask, on_page)
+            except UnknownQuery as error:
+                now = asyncio.get_running_loop().time()
+                if now < self._search_at:
+                    raise
+                if next(attempts) == _MEMBERS_TO_TRY:
+                    self._search_at = now + _SEARCH_PAUSE
+                    raise
+                self._reconnection.leave(str(error))
+                self._on_lost()
+
+    # --- the rest of a `MemberConnection`, for `Coordination` -------------------------------------
+
+    @property
+    def owner(self) -> str:
+        """See `MemberConnection`. By default, a forked process gets a different name."""
+        return self._owner or f"{socket.gethostname()}:{os.getpid()}"
+
+    async def query(self, query: CoordinationQuery[T], /) -> T:
+        """See `MemberConnection`."""
+        kind: Any = type(query)
+        answer: T = _decoder_for(kind).decode(await self._read(Ask(0, encode(query), wait=False)))
+        return answer
+
+    async def wait(self, query: CoordinationQuery[T | None], /) -> T:
         """See `MemberConnection`. The wait continues on another member if this one stops."""
         self._require_running()
-        answer: T = await self._queries.ask(query, wait=True)
+        kind: Any = type(query)
+        data = await self._queries.ask(Ask(0, encode(query), wait=True))
+        answer: T = _decoder_for(kind).decode(data)
         return answer
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
@@ -310,7 +450,7 @@ class Client:
             raise Stopped(self._why_stopped)
         if asyncio.get_running_loop() is not self._thread.loop:
             raise RuntimeError(
-                "this client runs in another event loop: use `async with` here, or BlockingCluster"
+                "this client runs in another event loop: use `async with` here, or blocking calls"
             )
 
     # --- messages from the member -----------------------------------------------------------------
@@ -410,7 +550,7 @@ class Client:
                 answers, started = self._answers, clock()
                 try:
                     async with asyncio.timeout(self._check_timeout):
-                        await self._queries.ask(GetRevision(), wait=False)
+                        await self._queries.ask(Ask(0, b"", wait=False))
                 except (TimeoutError, NoLeader):
                     if self._answers == answers:
                         self._reconnection.leave("it gets no answers from its leader")
@@ -426,6 +566,47 @@ class Client:
         if self._leaving is not None:
             self._leaving.cancel()
             self._leaving = None
+
+
+class BlockingClient(Generic[S_co]):
+    """A blocking interface to a `Client`, with the same errors. See `Client.blocking`."""
+
+    def __init__(self, client: Client[S_co]) -> None:
+        self._client = client
+        self._blank = client._blank  # noqa: SLF001 - for type checkers
+
+    @overload
+    def propose(self, command: Call[S_co, T], /) -> T: ...
+    @overload
+    def propose(self: _OfApplyState[C, T], command: C, /) -> T: ...
+    def propose(self, command: Any, /) -> Any:
+        """See `Client.propose`."""
+        return self._client.call(lambda: self._client.propose(command))
+
+    @overload
+    def propose_many(self, commands: Iterable[Call[S_co, T]], /) -> list[T | errors.RaftError]: ...
+    @overload
+    def propose_many(
+        self: _OfApplyState[C, T], commands: Iterable[C], /
+    ) -> list[T | errors.RaftError]: ...
+    def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
+        """See `Client.propose_many`."""
+        listed = tuple(commands)  # A generator must not run in the client's thread.
+        return self._client.call(lambda: self._client.propose_many(listed))
+
+    def read(self, query: QueryOf[S_co, T], /) -> T:
+        """See `Client.read`."""
+        return self._client.call(lambda: self._client.read(query))
+
+    def watch(self, query: QueryOf[S_co, T], /) -> Iterator[T]:
+        """See `Client.watch`. Iterating blocks until the next result."""
+        results = self._client.watch(query)
+
+        async def receive() -> T:
+            return await anext(results)
+
+        while True:
+            yield self._client.call(receive)
 
 
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
@@ -473,6 +654,8 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
     "NoLeader": errors.NoLeader,
     "Overloaded": errors.Overloaded,
     "PermissionDenied": PermissionDenied,
+    "QueryFailed": errors.QueryFailed,
+    "UnknownQuery": UnknownQuery,
     "TooLarge": errors.TooLarge,
     "ValueError": ValueError,
 }
@@ -506,10 +689,8 @@ class PendingQueries:
         """Whether a read is pending."""
         return any(pending.needs_leader for pending in self._pending.values())
 
-    async def ask(
-        self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None
-    ) -> Any:
-        """Return the answer. See `Ask`.
+    async def ask(self, ask: Ask, on_page: Callable[[], None] = lambda: None) -> bytes:
+        """Number and send a query, and return its encoded answer.
 
         :param on_page: called for each page of a large answer
         :raises NoLeader: the member has found no leader for a while
@@ -517,22 +698,20 @@ class PendingQueries:
         :raises TooLarge: the key is longer than any command could contain
         """
         number = next(self._numbers)
-        message = encode(Ask(number, encode(query), wait))
+        message = encode(replace(ask, number=number))
         if len(message) > PAGE_BYTES:  # It would break every connection that it is resent on.
             raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
-        answered = asyncio.get_running_loop().create_future()
-        self._pending[number] = _PendingQuery(message, answered, on_page, needs_leader=not wait)
+        answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
+        self._pending[number] = _PendingQuery(message, answered, on_page, needs_leader=not ask.wait)
         if self._is_connected:
             self._send(message)
         try:
-            answer = await answered
+            return await answered
         except asyncio.CancelledError:
             self._send(encode(Forget(number)))
             raise
         finally:
             del self._pending[number]
-        kind: Any = type(query)
-        return _decoder_for(kind).decode(answer)
 
     def on_lost(self) -> None:
         """No member is connected."""
@@ -559,6 +738,8 @@ class PendingQueries:
         if isinstance(answer, Answered):
             self.answers += pending.needs_leader
             pending.answered.set_result(answer.answer)
+        elif answer.refusal:
+            pending.answered.set_exception(command_failure(answer.refusal))
         else:
             error = _ERRORS.get(answer.error, errors.RaftError)
             pending.answered.set_exception(error(answer.message))
@@ -573,17 +754,6 @@ class PendingQueries:
             pending.on_page()
             if page.is_last:
                 pending.answered.set_result(bytes(pending.pages))
-
-
-_decode_number: Final = MsgpackDecoder(int).decode
-_decode_command: Final = MsgpackDecoder(Command).decode
-
-
-def _failure(outcome: Outcome) -> errors.RaftError:
-    name, _, text = outcome.data.decode(errors="backslashreplace").partition(": ")
-    if name == PermissionDenied.__name__:
-        return PermissionDenied(text)
-    return command_failure(outcome.data)
 
 
 @cache

@@ -144,8 +144,10 @@ def check_states(status: Status) -> Finding:
     now = f"{corrupt} will not serve reads until repaired." if corrupt else ""
     return Finding(
         "states",
-        " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),
-        "Make the commands deterministic, and restart each member with the same program. A "
+        " ".join(
+            filter(None, (f"Corruption: {comparison.mismatch}. {comparison.cause}.", now, error))
+        ),
+        "Correct the State, and restart each member with the same program. A "
         f"repaired process saves its old state to {FIRST_CORRUPT} in its data directory, for "
         "`wraft restore`.",
     )

@@ -48,7 +48,8 @@ from wraft.core.unstable import (
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
 from wraft.node._member.network import IntroducerTransport, for_operator, probe_addresses
-from wraft.node._service.rights import Caller, Guard, Rights, session_name
+from wraft.node._service.queries import Queries
+from wraft.node._service.rights import Caller, Guard, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
 from wraft.transport.common import AddressReport, JsonDecoder, PeerStats
 from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
@@ -133,7 +134,7 @@ class Propose(Request[bytes], frozen=True):
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         node, command = member.node, self._decode(member)
         # The State must not mistake a token's command for one of this member's own.
-        client = session_name(caller.id, "") if caller.id else None
+        client = caller.id or None
         (result,) = await node.propose_many([command], timeout=self.timeout, client=client)
         if isinstance(result, RaftError):
             raise result
@@ -159,6 +160,31 @@ def _decode_json(kind: Any, data: bytes) -> Any:
     except SchemaMismatch as error:
         raise SchemaMismatch(str(error).partition(", which is stored")[0]) from None
     return value
+
+
+class RunQuery(Request[bytes], frozen=True):
+    """Runs a `@query` after a linearizable read. Returns its result as JSON."""
+
+    is_read_only = True
+
+    name: str
+    arguments: bytes
+    """A JSON object."""
+    timeout: Seconds
+
+    def authorize(self, _member: AnyMember, guard: Guard) -> None:
+        guard.check_whole_state()
+
+    async def run(self, member: AnyMember, _caller: Caller) -> bytes:
+        queries = Queries(member.node)
+        if (method := queries.codec.queries.get(self.name)) is None:
+            names = ", ".join(queries.codec.queries) or "none"
+            raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")
+        try:
+            query = _decode_json(method.call_type, self.arguments)
+        except msgspec.MsgspecError as error:
+            raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
+        return msgspec.json.encode(method.decode_result(await queries.read(query, self.timeout)))
 
 
 class GetState(Request[bytes], frozen=True):

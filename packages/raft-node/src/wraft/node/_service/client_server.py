@@ -7,14 +7,14 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from math import inf
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast, runtime_checkable
 from weakref import WeakValueDictionary
 
 import msgspec
 
 from wraft.coordination import Coordination, PermissionDenied
 from wraft.coordination.unstable import AnyQuery, NodeConnection, expire_leases
-from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, Status, Stopped
+from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, Refused, Status, Stopped
 from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
     EXPIRED,
@@ -23,9 +23,11 @@ from wraft.core.unstable import (
     ClientPort,
     Outcome,
     RequestId,
+    app_name_of,
     decode_session_commands,
+    encode_failure,
 )
-from wraft.node._errors import NodeError, exit_code_of, name_of_error
+from wraft.node._errors import NodeError, UnknownQuery, exit_code_of, name_of_error
 from wraft.node._service.budget import POLL_INTERVAL, Budget
 from wraft.node._service.messages import (
     PAGE_BYTES,
@@ -49,6 +51,7 @@ from wraft.node._service.messages import (
     decode_from_client,
     encode,
 )
+from wraft.node._service.queries import Queries
 from wraft.node._service.rights import ALL_RIGHTS, Caller, Guard, Rights, session_name
 from wraft.node._service.tokens import Tokens
 from wraft.transport.common.unstable.client_token import Admission, Verdict
@@ -99,13 +102,14 @@ class ClientServer:
     def __init__(self, handle: Handle) -> None:
         self.handle = handle
         self._node: Node[Any] | None = None
+        self._queries: Queries | None = None
         self._served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
-        self._node = node
+        self._node, self._queries = node, Queries(node)
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
         gate = _Gate(node, self.serve, self._served)
@@ -117,7 +121,13 @@ class ClientServer:
         """Serve a client that has connected. Before `start`, only commands are served."""
         budget = self._budgets.setdefault(caller.id, Budget()) if caller.id else Budget()
         served = ServedClient(
-            self._node, connection, caller, budget, handle=self.handle, forget=self._served.discard
+            self._node,
+            connection,
+            caller,
+            budget,
+            queries=self._queries,
+            handle=self.handle,
+            forget=self._served.discard,
         )
         self._served.add(served)
         return served
@@ -266,6 +276,7 @@ class ServedClient:
         caller: Caller,
         budget: Budget,
         *,
+        queries: Queries | None,
         handle: Handle,
         forget: Callable[[ServedClient], None],
     ) -> None:
@@ -283,6 +294,9 @@ class ServedClient:
         self._forget = forget
         self._port: ClientPort | None = None
         self._node_connection: NodeConnection | None = None
+        self._custom = queries
+        self._has_read = False
+        """Whether this member is known to have everything that the client saw elsewhere."""
         self._queries: dict[int, asyncio.Task[None]] = {}
         self._sending = asyncio.Lock()
         self._paging = asyncio.Lock()
@@ -353,12 +367,12 @@ class ServedClient:
 
     def _handle(self, data: bytes) -> None:
         match decode_from_client(data):
-            case Hello(client) if self._port is None and self._node is not None:
-                try:
-                    self._node_connection = NodeConnection(self._node)
-                except TypeError as error:  # The member runs a different State.
-                    self.send(Rejected(str(error)))
+            case Hello(client, app) if self._port is None and self._node is not None:
+                if app != (own := app_name_of(self._node.state)):
+                    self.send(Rejected(f"the state of this member is {own}, not {app}"))
                     return
+                if isinstance(self._node.state, Coordination):
+                    self._node_connection = NodeConnection(self._node)
                 self._port = port = self._node.serve_client(
                     session_name(self.caller.id, client), self
                 )
@@ -366,10 +380,10 @@ class ServedClient:
                 self.send(Welcome(port.proposed_at, port.state_version, *port.cluster, *who))
                 self.send(LeaderChanged(_leader_for_clients(self._node.status())))
             case Propose(request, batch, state_version) if self._port is not None:
-                if not self._is_limited or self._admit(self._port, request, batch):
+                if not self.caller.id or self._admit(self._port, request, batch):
                     self._port.propose(request, batch, state_version)
-            case Ask() as ask if self._node_connection is not None:
-                self._start(ask.number, len(data), self._answer(self._node_connection, ask))
+            case Ask() as ask if self._port is not None and self._node is not None:
+                self._start(ask.number, len(data), self._answer(self._node, ask))
             case Call(number, request):
                 self._start(number, len(data), self._respond(number, request))
             case Forget(number):
@@ -422,8 +436,12 @@ class ServedClient:
         if self._is_closing:
             self.close("this member is stopping")
 
-    async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
+    async def _answer(self, node: Node[Any], ask: Ask) -> None:
         async def answer() -> bytes:
+            if not ask.query:
+                return await node.read(lambda _: b"")
+            if ask.method or (connection := self._node_connection) is None:
+                return await self._answer_custom(node, ask)
             query: Any = _decode_query(ask.query)
             if self._is_limited:
                 self._guard.check_query(query)
@@ -435,6 +453,22 @@ class ServedClient:
             self.close(str(error))  # Another member can answer.
         except (RaftError, ValueError) as error:  # ValueError: also an unknown query
             await self._send_when_possible(_error_response(ask.number, error))
+
+    async def _answer_custom(self, node: Node[Any], ask: Ask) -> bytes:
+        self._guard.check_whole_state()
+        queries = cast("Queries", self._custom)
+        try:
+            query = queries.codec.decode_query(ask.method, ask.query)
+        except (KeyError, msgspec.DecodeError) as error:
+            raise UnknownQuery(
+                f"the member's program lacks the query {ask.method} with these arguments ({error})"
+            ) from error
+        if not ask.wait:
+            return await queries.read(query)
+        if not self._has_read:
+            await node.read(lambda _: None)
+            self._has_read = True
+        return await queries.wait_for_change(query, ask.query, ask.seen)
 
     async def _send_answer(self, number: int, data: bytes) -> None:
         self._budget.unsent_bytes += len(data)
@@ -479,4 +513,5 @@ class ServedClient:
 
 
 def _error_response(number: int, error: Exception) -> ErrorResponse:
-    return ErrorResponse(number, name_of_error(error), str(error), exit_code_of(error))
+    refusal = encode_failure(error) if isinstance(error, Refused) else b""
+    return ErrorResponse(number, name_of_error(error), str(error), exit_code_of(error), refusal)

@@ -1,12 +1,13 @@
 """The MessagePack messages between a member and its clients, over TCP or the Unix socket.
 
-Commands and queries are plain data, so a member needs to know only those of `Coordination`. They
-are embedded as encoded bytes, which keeps messages flat and their depth cheap to check.
+Commands and queries are embedded as encoded bytes, which keeps messages flat and their depth cheap
+to check.
 """
 
 from __future__ import annotations
 
-from typing import Final, Protocol, TypeAlias
+from hashlib import sha256
+from typing import Annotated, Final, Protocol, TypeAlias
 
 import msgspec
 
@@ -22,6 +23,8 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
 
     client: Name
     """A random name. It is kept after a failover. See `session_name`."""
+    app: Name
+    """The name of the client's State, which must be the member's."""
 
 
 class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
@@ -33,12 +36,17 @@ class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
 
 
 class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
-    """A coordination query. The reply is an `Answered` or `ErrorResponse` with the same number."""
+    """A query. The reply is an `Answered` or `ErrorResponse` with the same number."""
 
     number: Count
     query: bytes
+    """If it is empty, so is the answer, which only shows that the member reaches a leader."""
     wait: bool
     """If true, wait until there is an answer. If false, do a linearizable read."""
+    method: Name = ""
+    """The name of a `@query`, or "" for a query of `Coordination`."""
+    seen: Annotated[bytes, msgspec.Meta(max_length=32)] = b""
+    """When waiting for a `@query`: the `digest_of` the result that the client has."""
 
 
 class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
@@ -132,6 +140,8 @@ class ErrorResponse(msgspec.Struct, frozen=True, array_like=True, tag=7):
     """The name of the exception's class."""
     message: str
     exit_code: Count
+    refusal: bytes = b""
+    """The encoded exception, if a query has raised `Refused`."""
 
 
 class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
@@ -158,6 +168,11 @@ decode_from_member: Final = MsgpackDecoder(FromMember).decode
 
 PAGE_BYTES: Final = 256 * 1024
 """A page leaves room for other messages within `ConnectionSettings.send_limit`."""
+
+
+def digest_of(result: bytes) -> bytes:
+    """Return `Ask.seen` for an encoded result."""
+    return sha256(result).digest()
 
 
 class Connection(Protocol):

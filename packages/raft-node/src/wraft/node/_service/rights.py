@@ -22,7 +22,7 @@ class Rights(Struct, frozen=True):
     """
 
     read: tuple[str, ...] = ()
-    """Prefixes that it may read and watch."""
+    """Prefixes that it may read and watch. With "", it may also read a custom State."""
     write: tuple[str, ...] = ()
     """Prefixes that it may write. It may also read them, since write results reveal their
     content."""
@@ -67,15 +67,20 @@ class Guard:
         self.check_query = self._access.check_query
 
     def check_batch(self, port: ClientPort, request: RequestId, batch: SessionCommands) -> None:
-        """Check the session and all commands of a batch. Not needed for callers with all rights."""
+        """Check the session and all commands of a batch that a token has sent."""
         if batch.client != port.name or batch.sender or batch.first != request:
             raise PermissionDenied("this token may propose only in its own session")
+        if self.caller.rights.is_all:
+            return
+        if not batch.commands:
+            raise PermissionDenied("this token may not propose an empty batch")
+        if not isinstance(self._state, Coordination):
+            self._require_propose()  # The member itself rejects the commands that it lacks.
+            return
         try:
             commands = port.decode_commands(batch)
         except UnsupportedVersion as error:  # A leader of a later version might apply it.
             raise PermissionDenied(f"this member cannot check the command: {error}") from error
-        if not commands:
-            raise PermissionDenied("this token may not propose an empty batch")
         for command in commands:
             self.check_command(command)
 
@@ -87,13 +92,14 @@ class Guard:
             self._require_propose()
 
     def check_whole_state(self) -> None:
-        """Check that the caller may read all of the state."""
+        """Check that the caller may read all of the state, as any ``@query`` can."""
         if isinstance(self._state, Coordination):
             self._access.check_read("")
-        else:
-            self._require_propose()
+        elif "" not in self.caller.rights.read and not self.caller.rights.propose:
+            name = type(self._state).__name__
+            raise PermissionDenied(f"this token may not read {name}: it needs --read-all")
 
     def _require_propose(self) -> None:
         if not self.caller.rights.propose:
             name = type(self._state).__name__
-            raise PermissionDenied(f"this token may not use the state {name}: it needs --propose")
+            raise PermissionDenied(f"this token may not change {name}: it needs --propose")

@@ -1,0 +1,207 @@
+"""Encodes a State's commands, queries and results, and rejects those that would change on the way.
+
+Members and clients share this code, so both accept the same values.
+"""
+
+from collections.abc import Callable
+from functools import cache
+from operator import call
+from types import UnionType
+from typing import Any, Final, Union, get_args, get_origin
+
+import msgspec
+
+from wraft.core._state_machine.commands import (
+    Call,
+    CommandMethod,
+    Query,
+    as_query,
+    commands_of,
+    queries_of,
+)
+from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.failures import command_failure, message_of
+from wraft.core._state_machine.introspection import check_defaults, types_of_apply
+from wraft.core._state_machine.isolation import (
+    check_decimal_settings,
+    isolated,
+    may_ignore_decimal_settings,
+)
+from wraft.core._state_machine.sessions import Outcome
+from wraft.core._state_machine.stored import CommandDecoder
+from wraft.core._state_machine.unstorable import unencodable_field
+from wraft.core._state_machine.values import (
+    ValueChanged,
+    find_difference,
+    has_any,
+    is_exact_number,
+    is_flat,
+    is_harmless,
+)
+from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core._wire.messages import FAILED
+from wraft.core.errors import InvalidState, OutcomeUnknown
+from wraft.core.interfaces import State
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+
+
+class Codec:
+    """The encodings of one State class.
+
+    :raises InvalidState: a command or a query is not annotated with types that can be sent
+    """
+
+    def __init__(self, state: State) -> None:
+        self.command_type, self.result_type = types_of_apply(state)
+        self._kind: Any = type(state)
+        kind = self._kind
+        self.run: Callable[..., Any] = isolated(kind, call)
+        """Calls ``function(*arguments)`` in the context in which commands run."""
+        try:
+            self.commands: CommandDecoder[Any] = CommandDecoder(self.command_type, kind)
+            self.decode_result = MsgpackDecoder(self.result_type).decode
+        except TypeError as error:
+            raise InvalidState(
+                f"msgspec cannot decode the types of {kind.__name__}.apply: {error}"
+            ) from error
+        check_defaults(self.command_type)
+        self.queries = queries_of(kind)
+        for query in self.queries.values():
+            _ = query.call_type, query.decode_result  # Checks their types.
+        methods = commands_of(kind).values()
+        self._timer_only = {method.call_type for method in methods if method.timer_only}
+        classes = (getattr(one, "cls", None) for one in types_in(self.command_type))
+        self._flat_commands = {one for one in classes if one and is_flat(one)}
+        self._checks_decimal = may_ignore_decimal_settings(kind, self.command_type)
+        if self._checks_decimal:
+            check_decimal_settings(kind, *(method.decimal_context for method in methods))
+
+    def encode_command(self, command: object, *, for_timer: bool = False) -> bytes:
+        """Encode a command, and check that every member can decode it.
+
+        :raises TypeError: ``apply`` does not take this command, or only from a timer; or an
+            argument would not arrive unchanged
+        """
+        if self._timer_only and type(command) in self._timer_only and not for_timer:
+            raise TypeError(
+                f"{type(command).__name__} is timer-only and cannot be proposed: schedule it with "
+                "context.call_at, or call it from another command"
+            )
+        if self._checks_decimal and not for_timer:
+            check_decimal_settings(self._kind)
+        try:
+            data = _encode(command)
+            decoded = self.commands.decode(data)
+        except (TypeError, ValueError, OverflowError, RecursionError) as error:
+            name, state = type(command).__name__, self._kind.__name__
+            if isinstance(command, CommandMethod):
+                raise TypeError(f"call the command first: {state}.{command.name}(...)") from None
+            if isinstance(command, Call) and name in commands_of(self._kind):
+                where = unencodable_field(command, name)
+                raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
+            raise TypeError(f"{name} is not a command of {state}: {error}") from error
+        if type(decoded) not in self._flat_commands or decoded != command:
+            self._check_arguments(command, decoded)
+        return data
+
+    def _check_arguments(self, command: Any, decoded: Any) -> None:
+        name, kind = type(command).__name__, type(decoded)
+        parts = [(command, decoded, name, self.command_type)]
+        if (
+            isinstance(command, Call | Query)
+            and isinstance(decoded, Call | Query)
+            and name == kind.__name__
+        ):
+            parts = [
+                (getattr(command, one, None), getattr(decoded, one), f"{name}.{one}", hint)
+                for one, hint in decoded.__command__.parameter_types.items()
+            ]
+        for given, arrived, where, hint in parts:
+            if change := _change_in_transit(given, arrived, where, hint):
+                raise TypeError(change)
+
+    def encode_query(self, given: Any) -> tuple[Query[Any, Any], bytes]:
+        """Return a query as a member would receive it, and its encoding.
+
+        :raises TypeError: it is not a query of this State, or an argument would change
+        """
+        query, state = as_query(given), self._kind.__name__
+        name = type(query).__name__
+        if not isinstance(query, Query) or name not in self.queries:
+            raise TypeError(
+                f"{given!r:.100} is not a query of {state}. A member runs only the methods that "
+                f"are marked with @query: pass {state}.method or {state}.method(arguments)"
+            )
+        try:
+            decoded = self.decode_query(name, data := _encode(query))
+        except (TypeError, ValueError, OverflowError, RecursionError) as error:
+            where = unencodable_field(query, name)
+            raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
+        self._check_arguments(query, decoded)
+        return decoded, data
+
+    def decode_query(self, name: str, data: bytes) -> Query[Any, Any]:
+        """:raises KeyError, msgspec.DecodeError: this State has no such query or arguments"""
+        query: Query[Any, Any] = self.run(_decoder(self.queries[name].call_type).decode, data)
+        return query
+
+    def encode_result(self, request: object, result: object) -> bytes:
+        """Encode the result of a command or a query.
+
+        :raises ValueChanged: it would not arrive unchanged. The message continues "its result"
+        """
+        try:
+            data = _encode(result)
+        except (TypeError, ValueError, OverflowError) as error:
+            raise ValueChanged(f"cannot be encoded: {type(error).__name__}: {error}") from error
+        source = getattr(request, "__command__", self)
+        if type(result) in _simple_types(source.result_type):
+            return data
+        try:
+            arrived = self.run(source.decode_result, data)
+            change = _change_in_transit(result, arrived, "result", source.result_type)
+        except Exception as error:  # The user's code or values.
+            raise ValueChanged(f"does not match its annotation: {message_of(error)}") from error
+        if change:
+            raise ValueChanged(f"would change: {change}")
+        return data
+
+    def decode_outcome(self, outcome: Outcome, command: object = None) -> Any:
+        """Return the result of a command. Each ``@command`` has its own result type.
+
+        :raises CommandFailed: the command raised an exception
+        :raises OutcomeUnknown: it succeeded, but its result is lost or violates its annotation
+        """
+        if outcome.status == FAILED:
+            raise command_failure(outcome.data)
+        try:
+            return self.run(getattr(command, "__command__", self).decode_result, outcome.data)
+        except msgspec.DecodeError as error:
+            raise OutcomeUnknown(
+                f"the command was applied, but its result does not match its annotation: {error}"
+            ) from error
+
+
+_decoder: Final[Callable[[Any], MsgpackDecoder[Any]]] = cache(MsgpackDecoder)
+
+
+def _change_in_transit(given: object, arrived: object, name: str, kind: Any) -> str | None:
+    """Return how an argument or a result of this type has changed, and what to do; or None."""
+    is_simple, allows = _rules_for(kind)
+    if is_simple and given == arrived:
+        return None
+    found = find_difference(given, arrived, name, allows)
+    return found and f"{found.text} when it arrives. {found.remedy}"
+
+
+@cache
+def _rules_for(kind: Any) -> tuple[bool, Callable[[type, type], bool]]:
+    return is_flat(kind), is_exact_number if has_any(kind) else is_harmless
+
+
+@cache
+def _simple_types(kind: Any) -> set[type]:
+    """Return the types whose values always arrive unchanged under this annotation."""
+    members = get_args(kind) if get_origin(kind) in (Union, UnionType) else (kind,)
+    return {one for one in (str, int, float, bool, bytes) if one in members or kind is Any}

@@ -1,0 +1,159 @@
+"""Answers the queries and watches of a custom State for clients.
+
+A watch is a long poll: the client sends a digest of its latest result, and gets the next result
+that differs. The member reruns the queries in *rounds*, which follow changes of the state and
+become rarer as they become more expensive. Watches can therefore skip results, but never slow the
+writes down much.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Final
+
+from wraft.core import Query, QueryFailed, RaftError, TooLarge
+from wraft.core.unstable import Codec, ValueChanged
+from wraft.node._service.messages import digest_of
+
+if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
+    from wraft.core import Node
+
+MAX_RESULT_BYTES: Final = 16 * 2**20
+
+_MIN_INTERVAL: Final = 0.05
+"""Seconds between rounds."""
+_INTERVAL_PER_WATCH: Final = 0.003
+"""About 20 times as long as it takes to send a result and receive the next request."""
+_PAUSE_FACTOR: Final = 9
+"""Rerunning the queries of watches takes at most a tenth of the time."""
+
+
+class Queries:
+    """The queries of one member's clients."""
+
+    def __init__(self, node: Node[Any]) -> None:
+        self.codec = Codec(node.state)
+        self._node = node
+        self._unchanged: set[asyncio.Future[None]] = set()
+        """The watches that have seen the current state."""
+        self._due: set[asyncio.Future[None]] = set()
+        """The watches in the next round."""
+        self._next_round = 0.0
+        self._timer: asyncio.TimerHandle | None = None
+        self._results: dict[bytes, bytes] = {}
+        """The results in this round by encoded query, until the state changes."""
+        self._is_observing = False
+
+    async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
+        """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
+        # As its callback, the query would run outside of the caller's `Budget`.
+        await self._node.read(lambda _: None, timeout=seconds)
+        return self._run(query)
+
+    async def wait_for_change(self, query: Query[Any, Any], data: bytes, seen: bytes) -> bytes:
+        """Return the first result whose digest is not `seen`. It may be slightly stale."""
+        if not self._is_observing:
+            self._is_observing = True
+            self._node.observe_state(self._on_state)
+        waiting = self._due
+        while True:
+            waiting.add(turn := asyncio.get_running_loop().create_future())
+            self._schedule()
+            try:
+                await turn
+            finally:
+                self._unchanged.discard(turn)
+                self._due.discard(turn)
+            started = monotonic()
+            if (result := self._results.get(data)) is None:
+                result = self._results[data] = self._run(query)
+            is_new = digest_of(result) != seen
+            self._next_round += _PAUSE_FACTOR * (monotonic() - started)
+            if is_new:
+                self._next_round += _INTERVAL_PER_WATCH
+                return result
+            waiting = self._unchanged
+
+    def _on_state(self) -> None:
+        self._results.clear()
+        if self._unchanged:
+            self._due |= self._unchanged
+            self._unchanged.clear()
+            self._schedule()
+
+    def _schedule(self) -> None:
+        if self._due and self._timer is None:
+            delay = self._next_round - monotonic()
+            self._timer = asyncio.get_running_loop().call_later(delay, self._begin_round)
+
+    def _begin_round(self) -> None:
+        self._timer = None
+        if monotonic() < self._next_round:  # The latest round has taken longer than expected.
+            self._schedule()
+            return
+        self._next_round = monotonic() + _MIN_INTERVAL
+        self._results.clear()
+        for turn in self._due:
+            if not turn.done():
+                turn.set_result(None)
+        self._due.clear()
+
+    def _run(self, query: Query[Any, Any]) -> bytes:
+        name, state = type(query).__name__, self._node.state
+        limit = self._node.config.election_timeout / 2
+        try:
+            with _time_limit(limit):
+                result = self.codec.run(query, state)
+        except RaftError:
+            raise  # such as `Refused`
+        except _TooSlow:
+            raise QueryFailed(
+                f"{name} was stopped after {limit:g} s, because it blocks the member: make it do "
+                "less, or keep an index in the State"
+            ) from None
+        except (Exception, SystemExit) as error:
+            raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
+        try:
+            data = self.codec.encode_result(query, result)
+        except ValueChanged as error:
+            raise QueryFailed(f"the result of {name} {error}") from None
+        if len(data) > MAX_RESULT_BYTES:
+            raise TooLarge(
+                f"the result of {name} has {len(data)} bytes, but the limit is {MAX_RESULT_BYTES}"
+            )
+        return data
+
+
+class _TooSlow(BaseException):
+    """Interrupts a query, which must not catch it."""
+
+
+@contextmanager
+def _time_limit(seconds: float) -> Iterator[None]:
+    """Raise `_TooSlow` after this much processor time, if this is the main thread.
+
+    Otherwise a query that loops would stop each member that its client turns to.
+    """
+    if threading.current_thread() is not threading.main_thread() or not hasattr(
+        signal, "setitimer"
+    ):
+        yield
+        return
+    is_running = True
+
+    def interrupt(*_: object) -> None:
+        if is_running:
+            raise _TooSlow
+
+    signal.signal(signal.SIGVTALRM, interrupt)
+    try:
+        signal.setitimer(signal.ITIMER_VIRTUAL, seconds, seconds)
+        yield
+    finally:
+        is_running = False
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)

@@ -1,0 +1,247 @@
+"""A client proposes to, queries and watches any State."""
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from decimal import Decimal
+from pathlib import Path
+from typing import Any, ClassVar
+from unittest.mock import Mock
+
+import pytest
+from msgspec import Struct
+
+from tests.unit.node.client.members import Members, cluster
+from tests.unit.node.member.test_requests import failure, result
+from tests.waiting import eventually
+from wraft.coordination import Coordination
+from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
+from wraft.core.errors import ClusterVersionTooLow, InvalidState
+from wraft.node import Client, ClientRejected, PermissionDenied, Rights
+from wraft.node._member.requests import RunQuery
+from wraft.node._service.messages import Ask, encode
+from wraft.node.testing import LocalCluster
+from wraft.testing import Replica
+
+pytestmark = pytest.mark.real_clock
+
+
+class SoldOut(Refused):
+    def __init__(self, left: int) -> None:
+        super().__init__(f"Only {left} are left.")
+        self.left = left
+
+
+class Tickets(Struct):
+    left: int = 1000
+    buyers: list[str] = []
+
+    @command
+    def buy(self, context: Context, count: int) -> int:
+        if count > self.remaining():
+            raise SoldOut(self.left)
+        self.left -= count
+        self.buyers.append(context.sender)
+        return self.left
+
+    @query
+    def remaining(self) -> int:
+        return self.left
+
+    @query
+    def price(self, count: int, each: Decimal = Decimal("9.50")) -> Decimal:
+        if count > self.left:
+            raise SoldOut(self.left)
+        return count * each
+
+    @query
+    def misbehave(self, how: str) -> str:
+        while how == "loop":
+            pass
+        if how == "modify":
+            self.left = 0
+        answers: dict[str, Any] = {"modify": "", "large": "x" * 2**24, "wrong": Decimal(1)}
+        return answers[how]  # type: ignore[no-any-return]  # the slip
+
+    def secret(self) -> int:
+        return 7
+
+
+class NewTickets(Tickets):
+    app_name: ClassVar[str] = "Tickets"
+    state_version: ClassVar[int] = 1
+
+    @command(since=1)
+    def give_back(self, context: Context) -> None:
+        self.left += 1
+
+    @query
+    def sold(self) -> int:
+        return 1000 - self.left
+
+
+def client_of(members: Members, token: str = "", state: Any = Tickets) -> Client[Any]:
+    return Client(state, members.addresses, token or members.token, timeout=60)
+
+
+@pytest.fixture
+async def members() -> AsyncIterator[Members]:
+    async with cluster(state=Tickets) as running:
+        yield running
+
+
+async def test_a_query_is_called_the_same_way_everywhere(members: Members) -> None:
+    node, replica = members.members[0].node, Replica(Tickets())
+    async with client_of(members) as client:
+        assert await client.propose(Tickets.buy(2)) == replica.propose(Tickets.buy(2)) == 998
+        for asked, answer in (Tickets.remaining, 998), (Tickets.price(2), Decimal(19)):
+            assert await client.read(asked) == await node.read(asked) == answer
+            assert replica.read(asked) == answer
+    assert await result(members.members[0], RunQuery("price", b'{"count": 2}', 10)) == "19.00"
+    assert "but: remaining" in str(await failure(members.members[0], RunQuery("secret", b"{}", 10)))
+
+
+async def test_commands_and_queries_raise_the_states_own_refusal(members: Members) -> None:
+    async with client_of(members) as client:
+        for call in client.propose(Tickets.buy(2000)), client.read(Tickets.price(2000)):
+            with pytest.raises(SoldOut, match="Only 1000") as raised:
+                await call
+            assert raised.value.left == 1000
+        results = await client.propose_many([Tickets.buy(2000), Tickets.buy(1)])
+        assert (type(results[0]), results[1]) == (SoldOut, 999)
+
+
+@pytest.mark.parametrize(
+    "how, error, message",
+    [
+        ("raise", QueryFailed, "misbehave has raised KeyError"),
+        ("loop", QueryFailed, "misbehave was stopped after"),
+        ("wrong", QueryFailed, r"result is Decimal\('1'\), but '1'"),
+        ("large", TooLarge, "the result of misbehave has"),
+    ],
+)
+async def test_a_bad_query_fails_alone(
+    members: Members, how: str, error: type[Exception], message: str
+) -> None:
+    async with client_of(members) as client:
+        with pytest.raises(error, match=message):
+            await client.read(Tickets.misbehave(how))
+        assert await client.propose(Tickets.buy(1)) == 999
+
+
+async def test_a_read_only_token_changes_nothing(members: Members) -> None:
+    tokens = members.members[0].tokens
+    async with client_of(members, await tokens.create(Rights(read=("",)))) as client:
+        with pytest.raises(PermissionDenied, match="--propose"):
+            await client.propose(Tickets.buy(1))
+        await client.read(Tickets.misbehave("modify"))
+        assert await client.read(Tickets.remaining) == 1000
+    async with client_of(members, await tokens.create(Rights(write=("a",)))) as client:
+        with pytest.raises(PermissionDenied, match="--read-all"):
+            await client.read(Tickets.remaining)
+
+
+@pytest.mark.parametrize("method", ["secret", "buy", "__init__", ""])
+async def test_nobody_can_call_an_unmarked_method(members: Members, method: str) -> None:
+    async with client_of(members) as client:
+        for unmarked in Tickets.secret, lambda tickets: tickets.left:
+            with pytest.raises(TypeError, match="marked with @query"):
+                await client.read(unmarked)  # type: ignore[arg-type]  # the slip
+        with pytest.raises(QueryFailed, match="lacks the query"):
+            await client._queries.ask(Ask(0, encode({"type": method}), wait=False, method=method))
+
+
+async def test_the_sender_is_the_token_and_cannot_be_forged(members: Members) -> None:
+    member = members.members[0]
+    for _ in range(2):
+        async with client_of(members) as client:
+            await client.propose(Tickets.buy(1))
+    (token,) = await member.tokens.list()
+    async with client_of(members) as client:
+        await client.read(Tickets.remaining)
+        client._batches._proposals.client = "other/session"
+        with pytest.raises(PermissionDenied, match="its own session"):
+            await client.propose(Tickets.buy(1))
+    assert member.node.state.buyers == [f"client:{token.id}"] * 2
+
+
+async def test_a_client_of_another_state_is_rejected(members: Members) -> None:
+    with pytest.raises(ClientRejected, match="is Tickets, not Coordination"):
+        await client_of(members, state=Coordination).__aenter__()
+    with pytest.raises(InvalidState, match="pass the State's class first"):
+        client_of(members, state="localhost:7400")
+
+
+async def test_the_blocking_form_works_from_other_threads(members: Members) -> None:
+    def use() -> list[object]:
+        with client_of(members) as client:
+            tickets = client.blocking()
+            watch = tickets.watch(Tickets.remaining)
+            first = next(watch)
+            return [first, *tickets.propose_many([Tickets.buy(1)]), next(watch)]
+
+    assert await asyncio.to_thread(use) == [1000, 999, 999]
+
+
+async def test_idle_watches_run_no_query(members: Members, monkeypatch: pytest.MonkeyPatch) -> None:
+    queries: Any = members.members[0].client_server._queries
+    async with client_of(members) as client:
+        watches = [client.watch(Tickets.remaining) for _ in range(20)]
+        await asyncio.gather(*map(anext, watches))
+        waiting = asyncio.gather(*map(anext, watches))
+        await eventually(lambda: len(queries._unchanged) == 20)
+        assert queries._timer is None
+        monkeypatch.setattr(queries, "_run", run := Mock(wraps=queries._run))
+        await client.propose(Tickets.buy(1))
+        assert (await waiting, run.call_count) == ([999] * 20, 1)
+
+
+@pytest.mark.slow
+async def test_a_watch_survives_failover_and_never_goes_back(tmp_path: Path) -> None:
+    config, seen = Config(election_timeout=0.5), list[int]()
+    async with LocalCluster(Tickets, directory=tmp_path, config=config) as servers:
+        buyer, token = await servers.client(), await servers.create_token()
+        first, behind = sorted({0, 1, 2} - {servers.leader_number})
+        addresses = [servers.addresses[first], servers.addresses[behind]]
+        async with Client(Tickets, addresses, token, timeout=60) as client:
+
+            async def follow() -> None:
+                async for left in client.watch(Tickets.remaining):
+                    seen.append(left)
+
+            following = asyncio.create_task(follow())
+            await eventually(lambda: seen)
+            servers.partition([behind], {0, 1, 2} - {behind})
+            await buyer.propose(Tickets.buy(1))
+            await eventually(lambda: seen[-1] == 999)
+            for number in {0, 1, 2} - {behind}:
+                await servers.kill(number)
+            await asyncio.sleep(1)  # Only the member that lacks the purchase is left.
+            servers.heal()
+            await servers.restart(first)
+            await (await servers.wait_for_leader()).propose(Tickets.buy(1))
+            await eventually(lambda: seen[-1] == 998)
+            following.cancel()
+    assert seen == [1000, 999, 998]
+
+
+@pytest.mark.slow
+async def test_old_and_new_clients_work_throughout_a_rolling_update(tmp_path: Path) -> None:
+    program: list[type[Tickets]] = [Tickets]
+    async with LocalCluster(lambda: program[0](), directory=tmp_path) as servers:  # noqa: PLW0108
+        old = await servers.client(Rights(propose=True))
+        program[0] = NewTickets
+        new: Client[Any] = await servers.client(Rights(propose=True))
+        for number in range(3):
+            mixed = new.propose(NewTickets.give_back()), new.propose(NewTickets.buy(1))
+            too_new, valid = await asyncio.gather(*mixed, return_exceptions=True)
+            assert (type(too_new), valid) == (ClusterVersionTooLow, 999 - 2 * number)
+            assert await old.propose(Tickets.buy(1)) == await old.read(Tickets.remaining)
+            await servers.stop(number)
+            await servers.restart(number)
+            await servers.wait_until_equal()
+            assert await new.read(NewTickets.sold) == 2 * (number + 1)
+        await servers.wait_for(lambda: servers.leader.status().state.version)
+        await new.propose(NewTickets.give_back())
+        assert await old.read(Tickets.remaining) == 995
+        assert json.loads(servers.leader.admin.export_json())["left"] == 995
