@@ -5,6 +5,7 @@
 | "Save this as `NAME`" before a block | writes the block to that file, in the shell's folder |
 | a block `sh` | runs it in the same shell as the earlier ones; it must succeed |
 | a block `text` after it | sees this output; `...` stands for any text |
+| a block `py` | is not followed: it is an excerpt, not a program |
 | a block without a language | is not followed: it installs what a test already has |
 """
 
@@ -127,5 +128,5 @@ def follow(text: str, directory: Path, replace: Mapping[str, str] | None = None)
                 output = terminal.run(block.code)
             elif block.language == "text":
                 assert matches(block.code, output), f"expected:\n{block.code}\ngot:\n{output}"
-            else:
+            elif block.language != "py":
                 assert not block.language, f"nobody knows what to do with: {block.code}"

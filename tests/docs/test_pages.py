@@ -55,6 +55,16 @@ def test_a_page_that_continues_three_servers(name: str, tmp_path: Path) -> None:
     follow(text, tmp_path, {":740": f":{free_tens()}"})
 
 
+@pytest.mark.nightly
+def test_use_a_client(tmp_path: Path) -> None:
+    follow((DOCS / "how_to/use_a_client.md").read_text(), tmp_path, {"740": str(free_tens())})
+
+
+def test_the_client_guide_shows_the_state_of_the_ticket_shop() -> None:
+    state, *_ = blocks(DOCS / "how_to/use_a_client.md", "python")
+    assert (DOCS.parent / "examples/ticket_shop/tickets.py").read_text().endswith(state)
+
+
 @pytest.mark.slow
 def test_skip_an_entry(tmp_path: Path) -> None:
     follow((DOCS / "how_to/skip_an_entry.md").read_text(), tmp_path, {":740": f":{free_tens()}"})

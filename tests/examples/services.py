@@ -84,7 +84,6 @@ def service(example: str, directory: Path, **variables: str) -> Iterator[Service
     assert "740" in commands
     ports = str(free_tens())
     port = int(f"{ports}0")
-    variables["UVICORN_PORT"] = str(port)
     variables["GUNICORN_CMD_ARGS"] = f"--bind 127.0.0.1:{port} --no-control-socket"
     with running(commands.replace("740", ports), directory, **variables) as log:
         yield Service(port, log)
