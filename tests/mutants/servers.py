@@ -171,8 +171,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "context.sender takes a token for the member",
         "test_a_state_of_ones_own_needs_propose_and_knows_the_token",
         "node/_member/requests.py",
-        'session_name(caller.id, "") if caller.id else None',
-        "None",
+        "client = caller.id or None",
+        "client = None",
     ),
     Mutant(
         "a token with all rights gets the cluster key",
