@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import os
+import sys
+import threading
 from collections.abc import Callable, Coroutine
-from concurrent.futures import CancelledError
 from contextlib import suppress
+from functools import partial
 from threading import get_ident
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
@@ -31,6 +33,65 @@ T = TypeVar("T")
 _LOOP_ENDED: Final = "the event loop of this node has ended"
 _SECONDS_BETWEEN_CHECKS: Final = 1.0
 """How often a blocked call checks that the node's event loop is still running."""
+
+
+def active_gevent() -> Any:
+    """Return the module ``gevent`` if it has replaced threads with greenlets, or else None."""
+    monkey = sys.modules.get("gevent.monkey")
+    return sys.modules["gevent"] if monkey and monkey.is_module_patched("threading") else None
+
+
+class Latch:
+    """An event that one thread sets, and for which other threads or gevent's greenlets wait.
+
+    It shares no lock between threads: an ordinary one would block all greenlets, and one of
+    gevent's belongs to a single thread.
+    """
+
+    def __init__(self) -> None:
+        self.is_set = False
+        self._process = os.getpid()
+        self._waiters: list[Callable[[], object]] = []
+
+    def set(self) -> None:
+        """Wake all waiters."""
+        self.is_set = True
+        for wake in self._waiters:
+            wake()
+
+    def wait(self, can_be_set: Callable[[], bool] = lambda: True) -> None:
+        """Wait until it is set. Give up in a forked process, where greenlets continue."""
+        if gevent := active_gevent():
+            event = gevent.event.Event()
+            self._waiters.append(partial(gevent.get_hub().loop.run_callback_threadsafe, event.set))
+        else:
+            event = threading.Event()
+            self._waiters.append(event.set)
+        while not self.is_set and os.getpid() == self._process and can_be_set():
+            event.wait(_SECONDS_BETWEEN_CHECKS)
+
+
+def call_cancellable(
+    call: Callable[[Callable[[], Coroutine[Any, Any, T]]], T],
+    start: Callable[[], Coroutine[Any, Any, T]],
+) -> T:
+    """Return ``call(start)``, and cancel the coroutine if the blocked caller is interrupted."""
+    tasks: list[Any] = []
+    is_abandoned = False
+
+    async def run() -> T:
+        tasks.append(asyncio.current_task())
+        if is_abandoned:
+            raise asyncio.CancelledError
+        return await start()
+
+    try:
+        return call(run)
+    except BaseException:
+        is_abandoned = True
+        with suppress(IndexError, RuntimeError):  # It has not started, or its loop has ended.
+            tasks[0].get_loop().call_soon_threadsafe(tasks[0].cancel)
+        raise
 
 
 class NodeThread:
@@ -60,18 +121,25 @@ class NodeThread:
         async def call() -> T:
             return await start()
 
-        coroutine = call()
+        def begin() -> None:
+            tasks.append(self.loop.create_task(call()))
+            tasks[0].add_done_callback(end)
+
+        def end(task: asyncio.Task[T]) -> None:
+            if not task.cancelled():
+                task.exception()  # Otherwise asyncio logs it if the caller was interrupted.
+            done.set()
+
+        tasks: list[asyncio.Task[T]] = []
+        done = Latch()
         try:
-            future = asyncio.run_coroutine_threadsafe(coroutine, self.loop)
+            self.loop.call_soon_threadsafe(begin)
         except RuntimeError:
-            coroutine.close()
             raise Stopped(_LOOP_ENDED) from None
-        while not future.done() and self.loop.is_running():
-            with suppress(TimeoutError, CancelledError):
-                future.exception(_SECONDS_BETWEEN_CHECKS)
-        if not future.done() or future.cancelled():
+        done.wait(self.loop.is_running)
+        if not tasks or not tasks[0].done() or tasks[0].cancelled():
             raise OutcomeUnknown(_LOOP_ENDED)
-        return future.result()
+        return tasks[0].result()
 
 
 class ClientPort:

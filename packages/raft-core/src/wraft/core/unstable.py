@@ -10,7 +10,7 @@ from wraft.core._checks import (
     check_type,
     printable,
 )
-from wraft.core._clients import ClientPort, NodeThread
+from wraft.core._clients import ClientPort, Latch, NodeThread, active_gevent, call_cancellable
 from wraft.core._consensus import log
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot

@@ -15,6 +15,7 @@ from wraft.coordination._state.queries import GetChanges, GetEntries, GetRevisio
 from wraft.coordination._state.store import Entry
 from wraft.core import RaftError, Stopped, TooLarge
 from wraft.core.errors import StateFailed
+from wraft.core.unstable import call_cancellable
 
 
 class Watch:
@@ -51,7 +52,7 @@ class Watch:
                 return self._events.popleft()
             except IndexError:
                 pass
-            self._connection.call(self._receive)
+            call_cancellable(self._connection.call, self._receive)
 
     async def _receive(self) -> None:
         async with self._asking[os.getpid()]:

@@ -16,7 +16,6 @@ from collections.abc import (
     Iterator,
     Sequence,
 )
-from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
 from functools import cache, partial
@@ -36,10 +35,13 @@ from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
     Codec,
+    Latch,
     NodeThread,
     Outcome,
     QueryOf,
+    active_gevent,
     app_name_of,
+    call_cancellable,
     command_failure,
 )
 from wraft.node._client.batches import Batches
@@ -198,7 +200,7 @@ class Client(Generic[S_co]):
             self._inherited |= asyncio.all_tasks(self._thread.loop)
         self._thread = NodeThread()
         self._process = os.getpid()
-        self._own_thread = self._leaving = None
+        self._leaving = None
         self._is_served = False
         self._welcomed: asyncio.Future[None] = loop.create_future()
         self._batches = Batches(self._send)
@@ -246,8 +248,19 @@ class Client(Generic[S_co]):
 
     def __enter__(self) -> Self:
         """Connect in a background thread. Raises the same errors as `__aenter__`."""
-        self._own_thread = LoopThread(self)
+        self._connect_in_thread(even_if_closed=True)
         return self
+
+    def _connect_in_thread(self, *, even_if_closed: bool) -> None:
+        """Concurrent callers share one attempt, so that their timeouts do not add up."""
+        process = os.getpid()
+        with self._starting.setdefault(process, threading.Lock()):
+            thread = self._own_thread
+            if thread is None or not thread.is_alive:
+                if self._process == process and not even_if_closed:
+                    return
+                thread = self._own_thread = LoopThread(self)
+        thread.wait_until_entered()
 
     def __exit__(
         self,
@@ -256,11 +269,15 @@ class Client(Generic[S_co]):
         trace: TracebackType | None,
     ) -> None:
         """Disconnect and stop the background thread."""
-        if self._own_thread is not None and self._process == os.getpid():
+        if self._own_thread is not None and self._own_thread.is_alive:
             self._own_thread.stop()
 
     def blocking(self) -> BlockingClient[S_co]:
-        """Return a blocking API, which is safe to use from any thread and after a fork."""
+        """Return a blocking API, which is safe with threads, gevent and forks.
+
+        Its first call in each process connects. If that raises `NotConnected`, the next call tries
+        again.
+        """
         return BlockingClient(self)
 
     # --- commands ---------------------------------------------------------------------------------
@@ -355,16 +372,25 @@ class Client(Generic[S_co]):
         often than every 50 ms, or if the member has many watches or slow ones.
         """
         ask, decode = self._prepare(query)
-        data = await self._read(ask)
+        data = None
         while True:
-            yield (result := decode(data))
-            # Equal results may have different encodings, for example on another member.
-            previous = decode(data)
-            while result == previous:
-                self._require_running()
-                with suppress(NoLeader):
-                    data = await self._ask(replace(ask, wait=True, seen=digest_of(data)))
-                result = decode(data)
+            data, result = await self._next_result(ask, decode, data)
+            yield result
+
+    async def _next_result(
+        self, ask: Ask, decode: Callable[[bytes], T], data: bytes | None
+    ) -> tuple[bytes, T]:
+        """Return a watch's result after the one encoded in `data`, with its own encoding."""
+        if data is None:
+            return (data := await self._read(ask)), decode(data)
+        # Equal results may have different encodings, for example on another member.
+        previous = decode(data)
+        while True:
+            self._require_running()
+            with suppress(NoLeader):
+                data = await self._ask(replace(ask, wait=True, seen=digest_of(data)))
+                if (result := decode(data)) != previous:
+                    return data, result
 
     def _prepare(self, given: QueryOf[S_co, T]) -> tuple[Ask, Callable[[bytes], T]]:
         query, data = self._codec.encode_query(given)
@@ -439,10 +465,7 @@ class Client(Generic[S_co]):
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
         """See `MemberConnection`."""
-        process = os.getpid()
-        with self._starting.setdefault(process, threading.Lock()):
-            if self._process != process:
-                self.__enter__()
+        self._connect_in_thread(even_if_closed=False)
         return self._thread.run(start)
 
     def _require_running(self) -> None:
@@ -599,14 +622,21 @@ class BlockingClient(Generic[S_co]):
         return self._client.call(lambda: self._client.read(query))
 
     def watch(self, query: QueryOf[S_co, T], /) -> Iterator[T]:
-        """See `Client.watch`. Iterating blocks until the next result."""
-        results = self._client.watch(query)
+        """See `Client.watch`. Iterating blocks until the next result.
 
-        async def receive() -> T:
-            return await anext(results)
+        The iterator needs no closing, and continues after an exception and in a forked process.
+        """
+        client, data = self._client, None
+        ask, decode = client._prepare(query)  # noqa: SLF001 - the same module
 
-        while True:
-            yield self._client.call(receive)
+        def receive(_: int) -> T:
+            nonlocal data
+            start = partial(client._next_result, ask, decode, data)  # noqa: SLF001 - as above
+            data, result = call_cancellable(client.call, start)
+            return result
+
+        # Not a generator, which an exception would exhaust, and a fork could leave "executing".
+        return map(receive, count())
 
 
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
@@ -863,31 +893,58 @@ def _end(ended: asyncio.Future[str], reason: str) -> None:
 
 
 class LoopThread:
-    """Enters `context` in a new thread, for programs without an event loop. Errors propagate."""
+    """Enters `context` in a new thread, for programs without an event loop."""
 
     def __init__(self, context: AbstractAsyncContextManager[object]) -> None:
         self._context = context
-        self._entered: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
-        # A daemon thread, so that a program can exit even if it forgets `stop`.
-        self._thread = threading.Thread(target=self._run, name="wraft client", daemon=True)
-        self._thread.start()
-        self._loop, self._end = self._entered.result()
+        self._process = os.getpid()
+        self._entered, self._ended = Latch(), Latch()
+        self._error: BaseException | None = None
+        self._end: Callable[[], object] | None = None
+        if gevent := active_gevent():
+            # In a greenlet, the event loop would continue in forked processes, and count as running
+            # in all other greenlets, where Django would then refuse to use its database.
+            gevent.monkey.get_original("_thread", "start_new_thread")(self._run, ())
+        else:
+            # A daemon thread, so that a program can exit even if it forgets `stop`.
+            threading.Thread(target=self._run, name="wraft client", daemon=True).start()
+
+    @property
+    def is_alive(self) -> bool:
+        """Whether the thread runs, and belongs to this process."""
+        return not self._ended.is_set and self._process == os.getpid()
+
+    def wait_until_entered(self) -> None:
+        """Wait until the context is entered, or raise its error."""
+        if not self._entered.is_set:
+            self._entered.wait()
+        if self._error is not None:
+            raise self._error
 
     def stop(self) -> None:
-        """Leave the context, and end the thread."""
-        self._loop.call_soon_threadsafe(self._end.set)
-        self._thread.join()
+        """Leave the context, and wait until the event loop is closed."""
+        self._entered.wait()
+        with suppress(RuntimeError):  # Another thread has stopped it.
+            if self._end is not None:
+                self._end()
+        self._ended.wait()
 
     def _run(self) -> None:
         try:
             asyncio.run(self._main())
         except BaseException as error:
-            if self._entered.done():
+            if self._entered.is_set:
                 raise
-            self._entered.set_exception(error)
+            self._error = error
+        finally:
+            self._ended.set()
+            self._entered.set()
+            if gevent := active_gevent():
+                gevent.get_hub().destroy()  # Each thread has one, with open files.
 
     async def _main(self) -> None:
         end = asyncio.Event()
+        self._end = partial(asyncio.get_running_loop().call_soon_threadsafe, end.set)
         async with self._context:
-            self._entered.set_result((asyncio.get_running_loop(), end))
+            self._entered.set()
             await end.wait()
