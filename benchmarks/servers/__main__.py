@@ -21,7 +21,7 @@ from typing import Final
 
 import msgspec
 
-from benchmarks.servers import etcd, members
+from benchmarks.servers import clients, etcd, members
 from benchmarks.servers.closed_loop import PREFIX
 from benchmarks.servers.report import ELECTION, Machine, Report, Rounds, table
 from benchmarks.servers.system import System, measure, replace_leader
@@ -54,6 +54,8 @@ class Plan(msgspec.Struct, frozen=True):
     """How often each system loses its leader."""
     keys: tuple[int, ...] = ()
     """The sizes of the states that are compared with etcd's."""
+    clients: bool = False
+    """Whether to compare the clients of `wraft run` processes."""
 
 
 def systems(durability: str, data: Path) -> list[AbstractAsyncContextManager[System]]:
@@ -83,13 +85,16 @@ async def run(plan: Plan, disk: Path) -> Report:
     :param disk: an existing folder on a real disk
     """
     before = os.getloadavg()[0]
-    rounds = Rounds()
+    rounds = Rounds(clients.BASELINES)
     for durability in plan.durabilities:
         if durability == JOURNAL and not RAM_DISK.is_dir():
             continue
         place = RAM_DISK if durability == JOURNAL else disk
         with TemporaryDirectory(dir=place, prefix="bench-servers-") as data:
             await _compare(plan, durability, Path(data), rounds)
+    if plan.clients:
+        with TemporaryDirectory(dir=disk, prefix="bench-servers-") as data:
+            await _compare_clients(plan, Path(data), rounds)
     for keys in plan.keys:
         with TemporaryDirectory(dir=disk, prefix="bench-servers-") as data:
             await _compare_at_size(plan, keys, Path(data), rounds)
@@ -114,6 +119,23 @@ async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> N
                     result = await measure(system, Load(outstanding, plan.seconds, reads))
                     if round_:  # the first one warms up
                         rounds.add(f"{load}, {durability}", system.name, *result)
+
+
+async def _compare_clients(plan: Plan, data: Path, rounds: Rounds) -> None:
+    """Compare a custom State with `Coordination`, and its writes with and without watches."""
+    async with (
+        clients.servers(clients.COORDINATION, data / "keys") as coordination,
+        clients.servers(clients.CUSTOM, data / "custom") as custom,
+    ):
+        watched = [custom.named(clients.IDLE), custom.named(clients.CHANGING)]
+        for system in coordination, custom:  # Warms up, and stores the keys that are read.
+            await measure(system, Load(1000, plan.seconds))
+        for _ in range(plan.rounds):
+            for load in plan.loads:
+                outstanding, reads = LOADS[load]
+                for system in [coordination, custom, *([] if reads else watched)]:
+                    result = await measure(system, Load(outstanding, plan.seconds, reads))
+                    rounds.add(f"{load}, wraft run", system.name, *result)
 
 
 async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) -> None:
@@ -168,6 +190,12 @@ async def main(arguments: Sequence[str]) -> None:
     add("--loads", nargs="+", choices=tuple(LOADS), default=tuple(LOADS))
     add("--keys", nargs="*", type=whole_number(1), default=KEYS, help="sizes of the state")
     add("--elections", type=whole_number(0), default=5, help="how often to kill a leader")
+    add(
+        "--clients",
+        action=argparse.BooleanOptionalAction,
+        default=True,
+        help="compare a custom State and its watches with coordination, in `wraft run` processes",
+    )
     add("--data", type=Path, default=ROOT / "build", help="folder for journals, on a real disk")
     add("--json", type=Path, metavar="FILE", help="write the report to this file")
     add("--compare", type=Path, metavar="FILE", help="compare with an earlier report from --json")
@@ -182,6 +210,7 @@ async def main(arguments: Sequence[str]) -> None:
         tuple(options.loads),
         options.elections,
         tuple(options.keys),
+        options.clients,
     )
     logging.basicConfig(level=logging.WARNING)
     options.data.mkdir(exist_ok=True)

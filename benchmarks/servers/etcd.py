@@ -7,7 +7,6 @@ than etcd itself.
 
 import asyncio
 import json
-import os
 import shutil
 import struct
 from asyncio.subprocess import DEVNULL, PIPE, Process
@@ -20,7 +19,13 @@ from typing import Any, Final
 import msgspec
 
 from benchmarks.servers.closed_loop import item, stored_items
-from benchmarks.servers.system import TIMEOUT, MemberFailed, free_addresses, wait_until
+from benchmarks.servers.system import (
+    TIMEOUT,
+    MemberFailed,
+    free_addresses,
+    processor_time_of,
+    wait_until,
+)
 from benchmarks.servers.wire import Load, LoadResult, summarize
 
 CONNECTIONS: Final = 4
@@ -70,7 +75,7 @@ class Etcd:
 
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""
-        return sum(map(_processor_time, self._processes.values()))
+        return sum(map(processor_time_of, self._processes.values()))
 
     async def run(self, load: Load, leader: int) -> LoadResult:
         """Run h2load. Its log has the time of each answer."""
@@ -141,11 +146,6 @@ def _post(address: str, call: str, body: bytes = b"{}") -> Any:
     with closing(HTTPConnection(address, timeout=TIMEOUT)) as connection:
         connection.request("POST", f"/v3/{call}", body)
         return json.load(connection.getresponse())
-
-
-def _processor_time(process: Process) -> float:
-    fields = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 @asynccontextmanager

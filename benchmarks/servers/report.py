@@ -1,5 +1,6 @@
 """The figures of a run, and their table."""
 
+from collections.abc import Mapping
 from statistics import median
 from typing import Final
 
@@ -29,7 +30,10 @@ class Figure(Struct, frozen=True):
     unanswered: int
     """Requests without an answer, in all rounds."""
     ratio: float | None
-    """The median over the rounds of our rate divided by this one. None for ours."""
+    """The median over the rounds of our rate divided by this one. None for ours.
+
+    For a system with a baseline, it is this rate divided by the baseline's.
+    """
     longest: float = 0.0
     """The longest time for one request, in all rounds."""
 
@@ -52,9 +56,13 @@ class Report(Struct, frozen=True):
 
 
 class Rounds:
-    """The results of all rounds, by load and system."""
+    """The results of all rounds, by load and system.
 
-    def __init__(self) -> None:
+    :param baselines: the system that each of these variants of ours is compared with
+    """
+
+    def __init__(self, baselines: Mapping[str, str]) -> None:
+        self._baselines = baselines
         self._results: dict[tuple[str, str], list[tuple[LoadResult, float]]] = {}
 
     def add(self, load: str, system: str, result: LoadResult, processor: float) -> None:
@@ -75,6 +83,9 @@ class Rounds:
         reference = CLIENT if (load, CLIENT) in self._results else OURS
         ours = [] if system.startswith(OURS) else self._rates(load, reference)
         ratios = [our / rate for our, rate in zip(ours, rates, strict=False)]
+        if system in self._baselines:
+            bases = self._rates(load, self._baselines[system])
+            ratios = [rate / base for rate, base in zip(rates, bases, strict=True)]
         return Figure(
             load,
             system,
@@ -145,4 +156,6 @@ Client", which calls the `coordination` State from another process; all others c
 leader. "us CPU": processor time of all members per request. "max ms": the longest pause. "memory"
 stores nothing, "journal" is never flushed, and "disk" flushes each write on a majority. Ours
 encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends them through its log.
-With a number of keys, "256 writes" runs until each of our members has taken a snapshot."""
+With a number of keys, "256 writes" runs until each of our members has taken a snapshot.
+Under "wraft run", "ratio" is the row's rate divided by its baseline's: "coordination" for "custom
+State", and "custom State" for the watches. No write changes the result of an idle watch."""

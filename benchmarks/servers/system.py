@@ -1,8 +1,11 @@
 """What all clusters that are compared have in common."""
 
 import asyncio
+import os
 import time
+from asyncio.subprocess import Process
 from collections.abc import Awaitable, Callable
+from pathlib import Path
 from typing import Protocol
 
 from benchmarks.servers.wire import Load, LoadResult
@@ -80,6 +83,12 @@ async def wait_until(condition: Callable[[], Awaitable[bool]]) -> None:
             if await condition():
                 return
             await asyncio.sleep(0.005)
+
+
+def processor_time_of(process: Process) -> float:
+    """Return the seconds of processor time that a process has used."""
+    fields = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def free_addresses(count: int) -> tuple[str, ...]:

@@ -7,6 +7,7 @@ import pytest
 
 from benchmarks.servers import etcd
 from benchmarks.servers.__main__ import DURABILITIES, LOADS, main
+from benchmarks.servers.clients import CHANGING, COORDINATION, CUSTOM, IDLE
 from benchmarks.servers.report import AIORTC, CLIENT, ELECTION, Report
 
 
@@ -32,13 +33,18 @@ async def test_every_system_is_measured_under_every_load(
         for load in ("10 by prefix", "1 write", "256 writes")
         for system in clients
     }
+    expected |= {
+        (f"{load}, wraft run", system)
+        for load, (_, reads) in LOADS.items()
+        for system in (COORDINATION, CUSTOM, *(() if reads else (IDLE, CHANGING)))
+    }
     measured = {(figure.load, figure.system): figure for figure in report.figures}
     assert expected <= set(measured)
     assert {load for load, _ in set(measured) - expected} == {ELECTION}
     for (_, system), figure in measured.items():
         assert 0 < figure.lowest <= figure.rate <= figure.highest
         assert 0 < figure.p50 <= figure.p99
-        assert (figure.ratio is None) == (system in {"ours", AIORTC, CLIENT})
+        assert (figure.ratio is None) == (system in {"ours", AIORTC, CLIENT, COORDINATION})
     printed = capsys.readouterr().out
     assert all(load in printed for load, _ in measured)
     left = [path.name for path in tmp_path.iterdir()]  # noqa: ASYNC240 - the event loop has no other work

@@ -1,0 +1,183 @@
+"""Clusters of `wraft run` processes, which a `Client` with a token calls from this process."""
+
+import asyncio
+import sys
+from asyncio.subprocess import DEVNULL, PIPE, Process
+from collections.abc import AsyncIterator, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from pathlib import Path
+from typing import Any, Final
+
+from benchmarks.cluster import CONFIG
+from benchmarks.servers.closed_loop import item, run_tasks
+from benchmarks.servers.custom_state import Store
+from benchmarks.servers.system import (
+    TIMEOUT,
+    MemberFailed,
+    free_addresses,
+    processor_time_of,
+    wait_until,
+)
+from benchmarks.servers.wire import Failed, Load, LoadResult
+from tools.harness.repository import ROOT
+from wraft.coordination import Cluster, Coordination
+from wraft.core import Role
+from wraft.node import Client
+from wraft.node._client.command_connection import CommandConnection
+from wraft.node._errors import RequestFailed
+from wraft.node._member.requests import GetStatus, Init
+from wraft.node._service.control_socket import LocalConnector
+from wraft.transport.common import Durability, new_key
+
+COORDINATION: Final = "coordination"
+CUSTOM: Final = "custom State"
+IDLE: Final = "100 idle watches"
+CHANGING: Final = "100 changing watches"
+BASELINES: Final = {CUSTOM: COORDINATION, IDLE: CUSTOM, CHANGING: CUSTOM}
+
+# The arguments differ, because a member runs equal queries only once.
+_WATCHED: Final[dict[str, Sequence[Any]]] = {
+    IDLE: [Store.get(f"absent {number}") for number in range(100)],
+    CHANGING: [Store.revisions_since(number) for number in range(100)],
+}
+
+
+class Servers:
+    """A `System` whose name says what its client does. Several can share their processes."""
+
+    def __init__(
+        self, name: str, members: dict[Path, Process], addresses: Sequence[str], token: str
+    ) -> None:
+        self.name = name
+        self._members = members
+        self._addresses = addresses
+        self._token = token
+
+    def named(self, name: str) -> "Servers":
+        """Return the same cluster with another kind of client."""
+        return Servers(name, self._members, self._addresses, self._token)
+
+    async def leader(self) -> int | None:
+        """Return the member that leads."""
+        for position, directory in enumerate(self._members):
+            async with CommandConnection(LocalConnector(directory)) as member:
+                if (await member.call(GetStatus())).status.role is Role.LEADER:
+                    return position
+        return None
+
+    async def processor_time(self) -> float:
+        """Return the seconds of processor time that all members have used."""
+        return sum(map(processor_time_of, self._members.values()))
+
+    def kill(self, member: int) -> None:
+        """Kill a process."""
+        [*self._members.values()][member].kill()
+
+    async def run(self, load: Load, leader: int) -> LoadResult:
+        """Send a load to the leader."""
+        address = self._addresses[leader]
+        if self.name == COORDINATION:
+            async with Client(Coordination, address, self._token, timeout=TIMEOUT) as connection:
+                keys = Cluster(connection)
+                result = await run_tasks(
+                    load, lambda n: keys.get(item(n)[0]) if load.reads else keys.put(*item(n))
+                )
+        else:
+            async with (
+                Client(Store, address, self._token, timeout=TIMEOUT) as client,
+                self._watching(address),
+            ):
+                result = await run_tasks(
+                    load,
+                    lambda n: (
+                        client.read(Store.get(item(n)[0]))
+                        if load.reads
+                        else client.propose(Store.put(*item(n)))
+                    ),
+                )
+        if isinstance(result, Failed):
+            raise MemberFailed(f"{self.name}: {result.reason}")
+        return result
+
+    @asynccontextmanager
+    async def _watching(self, address: str) -> AsyncIterator[None]:
+        """Follow this system's watches over a second connection, and check that they work."""
+        if not (queries := _WATCHED.get(self.name)):
+            yield
+            return
+        results = [0] * len(queries)
+
+        async def follow(number: int) -> None:
+            async for _ in client.watch(queries[number]):
+                results[number] += 1
+
+        async def have_started() -> bool:
+            return min(results) > 0
+
+        async def are_as_expected() -> bool:
+            return min(results) > 1 if self.name == CHANGING else max(results) == 1
+
+        client = Client(Store, address, self._token, timeout=TIMEOUT)
+        async with client, asyncio.TaskGroup() as group:
+            tasks = [group.create_task(follow(number)) for number in range(len(queries))]
+            await wait_until(have_started)
+            yield
+            await wait_until(are_as_expected)
+            for task in tasks:
+                task.cancel()
+
+
+@asynccontextmanager
+async def servers(name: str, data: Path) -> AsyncIterator[Servers]:
+    """Run three members in the new folder `data`. `name` is `COORDINATION` or `CUSTOM`."""
+    addresses, key_file = free_addresses(3), data / "key"
+    await asyncio.to_thread(data.mkdir)
+    key_file.touch(0o600)
+    key_file.write_text(new_key(Durability.DISK))
+    state = "coordination" if name == COORDINATION else f"{Store.__module__}:Store"
+    async with AsyncExitStack() as stack:
+        members: dict[Path, Process] = {}
+        for position, address in enumerate(addresses):
+            directory = data / str(position)
+            members[directory] = await stack.enter_async_context(
+                _wraft(
+                    *("run", "--data", directory, "--key-file", key_file, "--state", state),
+                    *("--listen", address, "--join", ",".join(addresses), "--log-level", "error"),
+                    *("--election-timeout", str(CONFIG.election_timeout)),
+                )
+            )
+        first = data / "0"
+
+        async def initialize() -> bool:
+            with suppress(RequestFailed, OSError):  # It has not started yet.
+                async with CommandConnection(LocalConnector(first)) as member:
+                    await member.call(Init(TIMEOUT))
+                return True
+            return False
+
+        await wait_until(initialize)
+        await _output("wait", "--data", first, "--timeout", str(TIMEOUT))
+        rights = "--write-all" if name == COORDINATION else "--propose"
+        token = await _output("token", "create", "--data", first, rights)
+        yield Servers(name, members, addresses, token)
+
+
+async def _output(*arguments: str | Path) -> str:
+    async with _wraft(*arguments) as process:
+        output, _ = await process.communicate()
+    if process.returncode:
+        raise MemberFailed(f"wraft {arguments[0]} has exited with {process.returncode}")
+    return output.decode().strip()
+
+
+@asynccontextmanager
+async def _wraft(*arguments: str | Path) -> AsyncIterator[Process]:
+    process = await asyncio.create_subprocess_exec(
+        sys.executable, "-m", "wraft", *arguments, stdin=DEVNULL, stdout=PIPE, cwd=ROOT
+    )
+    try:
+        yield process
+    finally:
+        if process.returncode is None:
+            process.kill()  # A graceful stop would wait to transfer leadership.
+        await process.wait()
