@@ -39,7 +39,8 @@ def refuse(replica: Replica[Any], *seats: str) -> None:
 
 @pytest.mark.parametrize("kind", [Seats, SeatsWithoutRollback])
 def test_a_sold_out_state_is_not_reloaded_for_each_refusal(kind: type[Seats]) -> None:
-    replica = Replica(kind(taken := {"A": "ann"}))
+    replica = Replica(kind({"A": "ann"}))
+    taken = replica.state.taken
     refuse(replica, "A")
     assert replica.state.taken is taken
 

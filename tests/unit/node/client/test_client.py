@@ -108,14 +108,12 @@ async def test_a_member_that_cannot_apply_the_log_is_left(monkeypatch: pytest.Mo
 
 
 async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    """For example one that has an older version than the others."""
-
-    def refuse(*_: object) -> None:
+    def once_another(_state: object) -> str:
         monkeypatch.undo()
-        raise TypeError
+        return "Stock"
 
     async with cluster() as members, members.client(timeout=3) as client:
-        monkeypatch.setattr(client_server, "NodeConnection", refuse)
+        monkeypatch.setattr(client_server, "app_name_of", once_another)
         (served,) = members.members[0].client_server._served
         served.close("the client has to connect again")
         await Cluster(client).put("k", "v")
@@ -275,14 +273,14 @@ async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyP
 
 async def test_a_call_in_another_event_loop_is_refused_and_changes_nothing() -> None:
     async with cluster() as members, members.client() as client:
-        with pytest.raises(RuntimeError, match="BlockingCluster"):
+        with pytest.raises(RuntimeError, match="or blocking calls"):
             await asyncio.to_thread(asyncio.run, Cluster(client).put("colour", "red"))
         assert await Cluster(client).get("colour") is None
 
 
 async def test_a_lock_with_an_invalid_name_leaves_no_task_that_fails() -> None:
     async with cluster() as members, members.client() as client:
-        with pytest.raises(UnicodeEncodeError):
+        with pytest.raises(TypeError, match="surrogates not allowed"):
             await Cluster(client).lock("\ud800").acquire()
         (ending,) = (task for task in asyncio.all_tasks() if "_repeat" in repr(task))
         assert await ending is None

@@ -14,7 +14,7 @@ import pytest
 from tests.unit.coordination.client.members import Members, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster, Coordination
-from wraft.coordination.unstable import NodeConnection
+from wraft.core import Node
 from wraft.node import Client
 
 
@@ -82,15 +82,15 @@ async def test_a_command_whose_answer_is_lost_is_applied_once(
 async def test_a_slow_cluster_causes_few_reconnections_and_no_lasting_patience(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    query = NodeConnection.query
+    read = Node.read
 
-    async def slow(connection: NodeConnection, asked: Any) -> Any:
+    async def slow(node: Node[Any], reader: Any) -> Any:
         await asyncio.sleep(4)
-        return await query(connection, asked)
+        return await read(node, reader)
 
     async with at_a_follower() as (_, cluster, connector):
         with monkeypatch.context() as patch:
-            patch.setattr(NodeConnection, "query", slow)
+            patch.setattr(Node, "read", slow)
             for _ in range(20):
                 await cluster.get("colour")
         assert connector.connections == 3

@@ -175,7 +175,7 @@ def test_each_kind_of_command_query_and_request_has_a_rule_and_is_tried() -> Non
     assert tried | of_leases == set(get_args(c.Command))
     assert set(get_args(c.Operation)) == {c.Put, c.Delete, c.Check, c.Holds}
     assert {*map(type, reads("")), q.GetRevision} == set(get_args(q.AnyQuery))
-    assert {*FOR_ADMINS, r.Init, r.Propose, r.GetState} == set(get_args(r.AnyRequest))
+    assert {*FOR_ADMINS, r.Init, r.Propose, r.GetState, r.RunQuery} == set(get_args(r.AnyRequest))
 
 
 def test_what_has_no_rule_is_refused() -> None:
@@ -352,6 +352,7 @@ async def test_requests_are_no_way_around_the_prefixes() -> None:
         for text in (b'["put", "secret", "1"]', b'["revoke", 1]', b'["expire", 1, 0]'):
             assert not await eve.may_call(r.Propose(text, 60))
         assert not await eve.may_call(r.GetState(60))
+        assert not await eve.may_call(r.RunQuery("any", b"{}", 60))
         assert not await eve.may_call(r.GetState(60, local=True))
         assert await Attacker(node, Rights(read=("",))).may_call(r.GetState(60))
         assert not await Attacker(node).may_call(r.TakeSnapshot(60))
@@ -362,8 +363,12 @@ async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
     async with member(Shop()) as node:
         buy = r.Propose(b'{"type": "buy"}', 60)
         without = Attacker(node, msgspec.structs.replace(ALL_RIGHTS, propose=False))
+        assert not await without.may_call(buy)
+        assert await without.may_call(r.GetState(60))
+        with_prefixes = Attacker(node, msgspec.structs.replace(WORKER, admin=True))
+        for request in (buy, r.GetState(60), r.RunQuery("any", b"{}", 60)):
+            assert not await with_prefixes.may_call(request)
         for request in (buy, r.GetState(60)):
-            assert not await without.may_call(request)
             assert await Attacker(node, Rights(propose=True)).may_call(request)
         assert node.state.buyers == ["client:eve"]
 
