@@ -135,6 +135,17 @@ def test_versions_of_the_state() -> None:
     assert changes.poll() == []
 
 
+def test_a_peer_is_reported_as_outdated_only_when_it_says_so() -> None:
+    rig = Rig("abc").follow()
+    changes = Changes(rig.driver)
+    rig.deliver("c", Greeting(3, 9), Header(voter_priority=1))
+    entry = configured(2, 1, replace(Configuration.of("abc"), state_version=1))
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry,)))
+    assert MemberOutdated("c", "") not in changes.poll()
+    rig.deliver("c", Greeting(3, 9), Header(voter_priority=1, can_apply=False))
+    assert MemberOutdated("c", "") in changes.poll()
+
+
 def test_peers_of_another_cluster() -> None:
     rig = Rig(configuration=replace(Configuration.of("abc"), cluster="c1"))
     changes = Changes(rig.driver)

@@ -240,7 +240,9 @@ class Changes:
         ]
 
     def _find_versions(self, raft: Raft) -> list[Event]:
-        outdated, before = outdated_members(raft), self._outdated
+        # A peer's version is not enough: it may have been updated since its latest header.
+        able = (peer for peer, header in raft.headers.items() if header.can_apply)
+        outdated, before = outdated_members(raft).difference(able), self._outdated
         version, version_before = raft.configuration.state_version, self._version
         self._outdated, self._version = outdated, version
         error = self.driver.state_error or ""
