@@ -1,5 +1,6 @@
 """A client proposes to, queries and watches any State."""
 
+import ast
 import asyncio
 import json
 from collections.abc import AsyncIterator
@@ -13,6 +14,7 @@ from msgspec import Struct
 
 from tests.unit.node.client.members import Members, cluster
 from tests.unit.node.member.test_requests import failure, result
+from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import eventually
 from wraft.coordination import Coordination
 from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
@@ -194,6 +196,22 @@ async def test_idle_watches_run_no_query(members: Members, monkeypatch: pytest.M
         monkeypatch.setattr(queries, "_run", run := Mock(wraps=queries._run))
         await client.propose(Tickets.buy(1))
         assert (await waiting, run.call_count) == ([999] * 20, 1)
+
+
+@pytest.mark.slow
+async def test_the_excerpt_in_the_readme_runs(tmp_path: Path) -> None:
+    (excerpt,) = blocks(ROOT / "README.md", "py")
+    printed = list[int]()
+    async with LocalCluster(Tickets, size=1, directory=tmp_path) as servers:
+        source = excerpt.replace("db1.example:7400", servers.addresses[0])
+        code = compile(source, "README.md", "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT)
+        names = {"Client": Client, "Tickets": Tickets, "token": await servers.create_token()}
+        running = asyncio.create_task(eval(code, {**names, "print": printed.append}))
+        await eventually(lambda: printed == [998, 998])
+        await (await servers.client()).propose(Tickets.buy(1))
+        await eventually(lambda: printed == [998, 998, 997])
+        running.cancel()
+        await asyncio.wait([running])
 
 
 @pytest.mark.slow
