@@ -284,6 +284,16 @@ class Person:
         elif "Any one can be closed" in page.text_of("saving") and self._story.is_calm:
             await self._story.check_survives_without(self)
 
+    async def do_leave(self, _: int) -> None:
+        """Lose the signal at the very moment that the page says it can be closed."""
+        for _ in range(1500):
+            if "You can close this page" in (await self.look()).text_of("saving"):
+                await self.connect("offline")
+                await self.do_trust(0)
+                return
+            await self._story.wait(0.01)
+        raise Unavailable
+
     # --- other sites, which can redirect to any address -------------------------------------------
 
     async def do_lure(self, number: int) -> None:

@@ -28,7 +28,7 @@ FEATURES = {
     "strangers": "lure lure add+lure offline+add+close+online+lure own+link+wait+lure1 plant plant",
     "copies": "export version view",
     "recovery": "wait+force offline+wait+wait+force+add online remove answer",
-    "claims": "add+trust wait+wait+trust",
+    "claims": "add+trust wait+wait+trust own+kind+leave own+link+leave",
     "restarts": "server.stop server.start server.start server.fill",
     "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer",
     "backups": "server.backup+add server.restore close+server.restore",

@@ -29,6 +29,11 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         "fragile",
         "Saved on this device.",
     ),
+    (
+        {**COUPLE, "commit_index": 7, "progress": {"b": PeerStatus(6, 8, 1, "replicate")}},
+        "fragile",
+        "Saved on this device.",
+    ),
     (COUPLE, "fragile", "Saved on 2 devices. Changes need this device."),
     (GUEST, "fragile", "Saved on 2 devices. Changes need the other one."),
     ({**GUEST, "learners": ("b", "c"), "connected": ("a", "c")}, "fragile", "Saved on 3 devices."),
@@ -61,6 +66,7 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     ({**SERVER, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**SERVERS, **NOBODY}, "halted", "Changes wait here. Too few servers answer."),
     (KEPT, "safe", "Saved on a server. You can close this page."),
+    ({**KEPT, "settled": False}, "fragile", "Saving on the server… Keep this page open."),
     ({**KEPT, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**KEPT, "leader": None}, "fragile", "Connecting…"),
     (

@@ -54,10 +54,10 @@ class _Reach:
         )
         servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
-        joining = {
+        incomplete = {
             peer
             for peer, progress in status.peers.progress.items()
-            if progress.match_index < status.configuration.index
+            if progress.match_index < max(status.configuration.index, status.commit_index)
         }
         self.members = {*voters, *status.learners}
         self.majority = max(len(one) // 2 + 1 for one in electorates)
@@ -73,8 +73,8 @@ class _Reach:
         """The old or the new voters are such servers, and no majority of them is connected."""
         self.voters = len(voters & here - behind)
         """The connected voters that keep up, with this device if it is one."""
-        self.copies = sum(not is_keeper(one) for one in self.members & here - joining)
-        """The connected devices that have got the data, with this one."""
+        self.copies = sum(not is_keeper(one) for one in self.members & here - incomplete)
+        """The connected devices, with this one, except those known to lack a saved change."""
 
 
 def describe_saving(
@@ -144,7 +144,9 @@ def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Savin
         yield Saving(Level.FRAGILE, "Getting the newest changes…")
     if is_slow:  # A frozen voter still counts as connected.
         yield Saving(Level.FRAGILE, "Saving…", "Keep this page open.")
-    if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not reach.on_servers:
+    # Until the configuration is committed, the keeper may not have received it.
+    is_handed_over = reach.on_servers and status.configuration.settled
+    if any(map(is_keeper, status.configuration.outgoing + status.voters)) and not is_handed_over:
         yield Saving(Level.FRAGILE, "Saving on the server…", "Keep this page open.")
     if reach.lacks_servers:
         yield Saving(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
