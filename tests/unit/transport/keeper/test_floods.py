@@ -18,11 +18,19 @@ from tests.unit.transport.keeper.keepers import SETTINGS, Endpoint, Room, id_of
 from tests.waiting import eventually
 from wraft.core import Config, Node
 from wraft.core._wire import decoding
-from wraft.core._wire.codec import EMPTY_HEADER, decode_keeper_message
+from wraft.core._wire.codec import (
+    EMPTY_HEADER,
+    decode_header,
+    decode_keeper_message,
+    encode_header,
+    encode_message,
+)
+from wraft.core._wire.messages import FetchReply
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryStorage
 from wraft.transport.common import CombinedTransport, Kind, new_key
 from wraft.transport.keeper import _frames as frames
+from wraft.transport.keeper._connection import KeeperConnection
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import TcpTransport
 
@@ -162,3 +170,45 @@ def test_a_payload_with_too_many_values_is_rejected_early(
     with pytest.raises(MalformedMessage):
         decode_keeper_message(EMPTY_HEADER + msgspec.msgpack.encode(message))
     assert next(steps) <= 2**16
+
+
+async def test_a_keeper_cannot_make_a_member_verify_more_than_it_asked_for(room: Room) -> None:
+    def repeat(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Raft):
+            reply = decode_keeper_message(frame.payload)
+            # An entry that follows one of its own term has a valid signature after itself, too.
+            if isinstance(reply, FetchReply) and reply.entries:
+                first = reply.entries[0]
+                if first.term == reply.after_term:
+                    reply = replace(reply, entries=(first,) * 1000)
+                    header = encode_header(decode_header(frame.payload))
+                    return [replace(frame, payload=encode_message(reply, header))]
+        return [frame]
+
+    await room.begin("milk", "eggs")
+    room.keepers[0].tamper = repeat
+    async with room.visit("bob") as bob:
+        await eventually(lambda: "forged" in bob.error)
+
+
+async def test_a_large_reply_to_a_heartbeat_is_throttled(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    throttled = list[int]()
+
+    async def throttle(_self: object, _arrived_at: float, size: int) -> None:
+        throttled.append(size)
+
+    def pad(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Raft):
+            message = [23, 1, 0, 0, 0, [22, 0], 0, 0, [], None, 0, False, bytes(10_000)]
+            return [replace(frame, payload=EMPTY_HEADER + msgspec.msgpack.encode(message))]
+        return [frame]
+
+    monkeypatch.setattr(KeeperConnection, "_throttle", throttle)
+    await room.begin("milk" * 1000)
+    async with room.visit("bob") as bob:
+        await bob.node.propose("eggs")
+        assert max(throttled) < 4000, "catching up is not throttled"
+        room.keepers[0].tamper = pad
+        await eventually(lambda: max(throttled) > 10_000)

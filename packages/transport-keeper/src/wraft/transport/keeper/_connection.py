@@ -79,6 +79,8 @@ _MAX_CHANGES: Final = 16
 work and a line in the log, so a server must not cause them at its own pace."""
 _BURST: Final = 3.0
 """Seconds of pauses that may be outstanding: see `KeeperConnection._throttle`."""
+_SMALL: Final = 512
+"""Bytes in a reply, apart from its entries or its chunk."""
 
 _FORGED: Final = "forged"
 _NO_SPACE: Final = ("quota", "full")
@@ -219,7 +221,8 @@ class KeeperConnection:
         self._reported_at = 0.0
         self._match_index = self._changes = 0
         self._inquiries: dict[FetchLog, Header | None] = {}
-        self._unanswered = 0
+        self._unanswered = self._fetches = self._fetch_limit = 0
+        """The small and the large replies that are due, and the most bytes that were asked for."""
         self._unsolicited: tuple[float, int] | None = None
         """The arrival time and size of the latest frame, unless it is exempt from `_throttle`."""
         self._pauses = LeakyBucket()
@@ -250,7 +253,11 @@ class KeeperConnection:
 
         async def seal() -> frames.Raft:
             sealed = await seal_request(self._log_key, header, request)
-            self._unanswered += 1
+            # Both counts are capped, or a keeper could save up replies for a flood.
+            self._unanswered = min(self._unanswered + 1, 256)
+            if isinstance(request, FetchLog) and request.limit:
+                self._fetches = min(self._fetches + 1, 4)
+                self._fetch_limit = max(self._fetch_limit, request.limit)
             return frames.Raft(keeper_id, encode_message(sealed, encode_header(header)))
 
         return self.enqueue(size, seal)
@@ -485,7 +492,9 @@ class KeeperConnection:
                         self._update()
                     case frames.Raft(keeper_id, payload) if keeper_id == self.info.keeper_id:
                         await self._on_reply(payload)
-                        if self._unanswered:
+                        if len(payload) > _SMALL and self._fetches:
+                            self._fetches, self._unsolicited = self._fetches - 1, None
+                        elif len(payload) <= _SMALL and self._unanswered:
                             self._unanswered, self._unsolicited = self._unanswered - 1, None
                     case frames.Relay(peer, data):
                         if await self._owner.on_relayed(self, peer, data):
@@ -521,6 +530,9 @@ class KeeperConnection:
         said, reply = decode_header(payload), decode_keeper_message(payload)
         if not isinstance(reply, KeeperReply):
             raise Forged  # The core would believe a message that only members may send.
+        is_batch = isinstance(reply, FetchReply) and len(reply.entries) > 1
+        if is_batch and len(payload) > self._fetch_limit + _SMALL:
+            raise Forged  # Verifying thousands of signatures would block the member.
         header = Header(*said.origin)
         if isinstance(reply, FetchReply) and reply.request.offset >= 2**62:
             if reply.request in self._inquiries:
