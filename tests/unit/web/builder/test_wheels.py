@@ -197,3 +197,46 @@ def test_hidden_and_ignored_files_are_left_out(
     files = contents()
     assert "tiny/page.py" in files
     assert not any(b"SECRET" in data or b"local.py" in data for data in files.values())
+
+
+@pytest.mark.parametrize("kind", ["repository", "link", "repository that ignores it"])
+def test_an_ignored_file_is_left_out_of_any_folder(
+    build: Build, make_app: MakeApp, tmp_path: Path, kind: str
+) -> None:
+    app = make_app(pyproject=ALONE)
+    folder = app / "src/tiny/private"
+    subprocess.run(["git", "init", "--quiet", app], check=True)
+    if kind == "link":
+        (tmp_path / "keys").mkdir()
+        folder.symlink_to(tmp_path / "keys")
+    else:
+        subprocess.run(["git", "init", "--quiet", folder], check=True)
+    (folder / "key.txt").write_text("SECRET")
+    (folder / "other.txt").touch()
+    ignoring = folder if kind == "repository that ignores it" else folder.parent
+    (ignoring / ".gitignore").write_text("private\nkey.txt\n")
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert "tiny/page.py" in wheel.namelist()
+        assert "tiny/private/key.txt" not in wheel.namelist()
+        assert ("tiny/private/other.txt" in wheel.namelist()) == (ignoring == folder)
+
+
+def test_a_gitignore_in_the_sources_needs_git(
+    build: Build, make_app: MakeApp, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app = make_app(pyproject=ALONE)
+    monkeypatch.setenv("PATH", "")
+    build.collect("tiny", tiny=app)
+    (app / "src/tiny/.gitignore").write_text("key.txt\n")
+    with pytest.raises(BuildError, match="Install git"):
+        build.collect("tiny", tiny=app)
+
+
+def test_a_generated_file_can_be_included(build: Build, make_app: MakeApp) -> None:
+    app = make_app(pyproject=f'{ALONE}\n[tool.hatch.build]\nartifacts = ["generated.py"]\n')
+    (app / ".gitignore").write_text("generated.py\n")
+    (app / "src/tiny/generated.py").touch()
+    for command in ["init", "--quiet"], ["add", "--force", "src/tiny/generated.py"]:
+        subprocess.run(["git", *command], cwd=app, check=True)
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert "tiny/generated.py" in wheel.namelist()

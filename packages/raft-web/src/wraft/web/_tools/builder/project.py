@@ -180,12 +180,25 @@ def is_hidden(name: str) -> bool:
 
 
 def ignored_by_git(folder: Path) -> set[Path]:
-    """Return the files in a project's `src` that git ignores, or none if git is not installed."""
+    """Return the files in a project's `src` that git ignores.
 
-    def git(*arguments: str) -> subprocess.CompletedProcess[bytes]:
+    :raises BuildError: `src` has a `.gitignore`, and git is not installed
+    """
+
+    def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
         return subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
 
+    def ignored(top: Path, within: str, *options: str) -> Iterator[Path]:
+        listing = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", within]
+        for name in filter(None, git("-C", top.absolute(), *options, *listing).stdout.split(b"\0")):
+            yield (path := top / os.fsdecode(name))
+            # git names only the top of a linked folder or of another repository.
+            for parent, _, files in os.walk(path, followlinks=True):
+                yield from (Path(parent, file) for file in files)
+
     if shutil.which("git") is None:
+        if rules := next(folder.glob("src/**/.gitignore"), None):
+            raise BuildError(f"Install git, so that the page leaves out what {rules} names")
         return set()
     with tempfile.TemporaryDirectory() as scratch:
         options = []
@@ -193,10 +206,8 @@ def ignored_by_git(folder: Path) -> set[Path]:
             # The project belongs to no repository, but its .gitignore files still apply.
             git("init", "--bare", scratch)
             options = [f"--git-dir={scratch}", "--work-tree=."]
-        found = git(
-            *options, "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "src"
-        )
-    return {folder / os.fsdecode(name) for name in found.stdout.split(b"\0") if name}
+        nested = (ignored(one.parent, ".") for one in folder.glob("src/**/.git"))
+        return set(ignored(folder, "src", *options)).union(*nested)
 
 
 def _read_pyproject(folder: Path) -> dict[str, Any]:
