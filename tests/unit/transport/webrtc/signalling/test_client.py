@@ -287,4 +287,9 @@ def test_an_introducer_that_floods_is_disconnected(text: str, allowed: int) -> N
     client.on_received(0.0, WELCOME)
     count = next(n for n in range(allowed + 1) if CLOSE in client.on_received(0.0, text))
     assert count > 0.9 * allowed
-    assert client.tick(LOST_DELAY) == [OPEN]
+    # The others of a large room return too, and their arrival must not count as a flood again.
+    now = wait(client)
+    assert now < 60 - JOIN_TIMEOUT
+    join(client, now)
+    joined = json.dumps({"type": "joined", "member": OTHER})
+    assert not any(CLOSE in client.on_received(now, joined) for _ in range(128))

@@ -232,6 +232,9 @@ class IntroducerClient:
     def _next_delay(self, *, was_in_room: bool, is_refused: bool) -> float:
         if is_refused:
             return retry_delay(self._rng, 1, REFUSED_DELAY, REFUSED_DELAY)
+        if self._received.add(self._clock(), 0) > _BURST:
+            # Returning sooner would make the members of a large room flood each other forever.
+            return retry_delay(self._rng, 1, _BURST, _BURST)
         if was_in_room:
             self._first_delay = LOST_DELAY / 2
             if self._failures == 1:
