@@ -233,7 +233,12 @@ async def test_heartbeats_and_polls_write_nothing_to_postgresql(postgresql: Post
 
 
 @pytest.mark.parametrize(
-    "address", ["postgresql://ann:hunter2@/x?host=/none", "postgres://a:hunter2@["]
+    "address",
+    [
+        "postgresql://ann:hunter2@/x?host=/none",
+        "postgres://a:hunter2@[",
+        "postgres://a:x@hunter2@127.0.0.1:1/x",
+    ],
 )
 def test_an_error_of_postgresql_has_no_password(address: str) -> None:
     with pytest.raises(DatabaseError) as raised:

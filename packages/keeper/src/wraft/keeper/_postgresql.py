@@ -30,6 +30,8 @@ class PostgresqlDatabase:
     """See `Database`. After a failure it connects again for the next transaction."""
 
     def __init__(self, url: str) -> None:
+        if url.partition("?")[0].count("@") > 1:  # Errors would show part of it as the host.
+            raise DatabaseError("write an @ in the user name or the password as %40")
         try:
             self._parameters: dict[str, Any] = _DEFAULTS | conninfo_to_dict(url)
         except psycopg.Error:  # its text can contain the password

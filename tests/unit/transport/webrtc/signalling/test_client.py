@@ -293,3 +293,17 @@ def test_an_introducer_that_floods_is_disconnected(text: str, allowed: int) -> N
     join(client, now)
     joined = json.dumps({"type": "joined", "member": OTHER})
     assert not any(CLOSE in client.on_received(now, joined) for _ in range(128))
+
+
+def test_an_introducer_cannot_flood_with_repeated_welcomes() -> None:
+    client, now, welcomed = make(), 0.0, 0
+    members = [f"{number:016x}" for number in range(1024)]
+    while now < 600:
+        client.on_opened()
+        if CLOSE not in client.on_received(
+            now, json.dumps({**json.loads(WELCOME), "members": members})
+        ):
+            welcomed += len(members)
+            client.on_closed(now)
+        now = wait(client)
+    assert 0 < welcomed <= 50 * (now + 40) + len(members)

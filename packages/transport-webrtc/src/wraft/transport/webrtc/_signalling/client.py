@@ -53,7 +53,8 @@ RESET_BACKOFF_AFTER = 10.0
 """After these seconds in the room, earlier failures are forgotten."""
 _BURST = 40.0
 """An introducer is disconnected when it is this many seconds ahead of its allowed rate: 500 frames,
-1 MiB or 10 new members a second. Each new member costs an attempt to connect."""
+1 MiB, 10 arriving members or 50 members in welcomes a second. Each member costs an attempt to
+connect, and the welcome to a full room must fit."""
 
 _UNREACHABLE = (
     "The introducer cannot be reached; trying again. Existing connections are not affected."
@@ -180,6 +181,7 @@ class IntroducerClient:
         else:
             if isinstance(frame, Welcome):
                 now = self._joined_at = self._clock()
+                self._received.add(now, len(frame.members) / 50)
                 self._phase, self.deadline = _Phase.JOINED, now + PING_INTERVAL
                 self._liveness = Liveness(now, interval=PING_INTERVAL, dead_after=2 * PING_INTERVAL)
                 self._set_state(IntroducerState.JOINED)
