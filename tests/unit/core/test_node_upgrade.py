@@ -9,7 +9,7 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.test_node_replay import RECORDED, Site
-from wraft.core import Context, Node, command
+from wraft.core import Context, Node, command, query
 from wraft.testing import check_update
 
 
@@ -97,3 +97,45 @@ def test_check_update_accepts_only_the_correct_conversion() -> None:
     for wrong in Migrating, Renaming:
         with pytest.raises(AssertionError, match="on_upgrade"):
             check_update(Shop, wrong, Shop.sell("Tea"))
+
+
+class InEuros(Struct):
+    state_version: ClassVar[int] = 1
+    price: int = 10
+
+    @command
+    def double(self, context: Context) -> None:
+        self.price *= 2
+
+    @query
+    def euros(self) -> int:
+        return self.price
+
+
+class InCents(InEuros):
+    state_version: ClassVar[int] = 2
+
+    def on_upgrade(self, version: int) -> None:
+        self.price *= 100
+
+    @query
+    def euros(self) -> int:
+        return self.price // 100
+
+
+class InUnits(InEuros):
+    state_version: ClassVar[int] = 2
+    per_euro: int = 1
+
+    def on_upgrade(self, version: int) -> None:
+        self.price, self.per_euro = self.price * 100, 100
+
+    @query
+    def euros(self) -> int:
+        return self.price // self.per_euro
+
+
+def test_check_update_finds_a_query_that_expects_converted_values() -> None:
+    check_update(InEuros, InUnits, InEuros.double(), InEuros.euros)
+    with pytest.raises(AssertionError, match="Queries also run before on_upgrade"):
+        check_update(InEuros, InCents, InEuros.double(), InEuros.euros)

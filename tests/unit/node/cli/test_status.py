@@ -27,6 +27,7 @@ from wraft.transport.webrtc import IntroducerState, IntroducerStatus
         ({"leader": None}, False),
         ({"settled": False}, False),
         ({"lagging_members": ("c",)}, False),
+        ({"outdated_members": ("c",)}, False),
         ({"connected": ("b",)}, False),
         ({"voters": ("a",), "connected": ()}, False),
         ({"voters": ("a",), "connected": (), "target_size": 1}, True),

@@ -5,6 +5,7 @@ import asyncio
 import json
 from collections.abc import AsyncIterator
 from decimal import Decimal
+from math import inf
 from pathlib import Path
 from typing import Any, ClassVar
 from unittest.mock import Mock
@@ -62,6 +63,10 @@ class Tickets(Struct):
             pass
         if how == "modify":
             self.left = 0
+        if how == "cancel":
+            raise asyncio.CancelledError
+        if how.startswith("refuse"):
+            raise Refused("x" * 2**25 if "length" in how else "\udc80")
         answers: dict[str, Any] = {"modify": "", "large": "x" * 2**24, "wrong": Decimal(1)}
         return answers[how]  # type: ignore[no-any-return]  # the slip
 
@@ -119,6 +124,10 @@ async def test_commands_and_queries_raise_the_states_own_refusal(members: Member
         ("raise", QueryFailed, "misbehave has raised KeyError"),
         ("loop", QueryFailed, "misbehave was stopped after"),
         ("wrong", QueryFailed, r"result is Decimal\('1'\), but '1'"),
+        ("modify", QueryFailed, "misbehave modifies the State"),
+        ("cancel", QueryFailed, "misbehave has raised CancelledError"),
+        ("refuse at length", Refused, "xxx"),
+        ("refuse in invalid text", Refused, "udc80"),
         ("large", TooLarge, "the result of misbehave has"),
     ],
 )
@@ -136,11 +145,21 @@ async def test_a_read_only_token_changes_nothing(members: Members) -> None:
     async with client_of(members, await tokens.create(Rights(read=("",)))) as client:
         with pytest.raises(PermissionDenied, match="--propose"):
             await client.propose(Tickets.buy(1))
-        await client.read(Tickets.misbehave("modify"))
+        with pytest.raises(QueryFailed):
+            await client.read(Tickets.misbehave("modify"))
         assert await client.read(Tickets.remaining) == 1000
     async with client_of(members, await tokens.create(Rights(write=("a",)))) as client:
         with pytest.raises(PermissionDenied, match="--read-all"):
             await client.read(Tickets.remaining)
+
+
+async def test_a_query_that_modifies_a_large_state_misleads_nobody(members: Members) -> None:
+    members.members[0].node._machine.mirror.due = inf  # type: ignore[union-attr]  # as if large
+    async with client_of(members) as client:
+        for _ in range(10):
+            with pytest.raises(QueryFailed, match="modifies the State"):
+                await client.read(Tickets.misbehave("modify"))
+            assert await client.read(Tickets.remaining) == 1000
 
 
 @pytest.mark.parametrize("method", ["secret", "buy", "__init__", ""])

@@ -306,4 +306,4 @@ def test_an_introducer_cannot_flood_with_repeated_welcomes() -> None:
             welcomed += len(members)
             client.on_closed(now)
         now = wait(client)
-    assert 0 < welcomed <= 50 * (now + 40) + len(members)
+    assert 0 < welcomed <= 50 * now + len(members)

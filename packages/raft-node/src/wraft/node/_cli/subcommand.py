@@ -82,7 +82,8 @@ class Subcommand(Command):
         except (NodeError, RaftError, CoordinationError) as error:
             return _fail(exit_code_of(error), error, str(error), as_json=as_json)
         except Exception as error:
-            if isinstance(error, UnicodeEncodeError) and error.encoding == "utf-8":
+            cause = error.__cause__ if isinstance(error, TypeError) else error
+            if isinstance(cause, UnicodeEncodeError) and cause.encoding == "utf-8":
                 text = "an argument is not valid UTF-8: encode binary data, for example with base64"
                 return _fail(ExitCode.USAGE, InvalidArgument(text), text, as_json=as_json)
             if self._writes:  # For example, the result cannot be printed.

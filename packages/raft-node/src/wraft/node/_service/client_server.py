@@ -59,6 +59,7 @@ from wraft.transport.common.unstable.client_token import Admission, Verdict
 if TYPE_CHECKING:
     from wraft.transport.tcp import ClientConnection
 
+_MAX_ERROR_CHARACTERS: Final = 10_000
 _MAX_MESSAGE: Final = PAGE_BYTES + 1024
 """Fits any batch or query. Messages from tokens are limited because decoding cannot be paused."""
 _MAX_DENIED: Final = 4096
@@ -514,4 +515,5 @@ class ServedClient:
 
 def _error_response(number: int, error: Exception) -> ErrorResponse:
     refusal = encode_failure(error) if isinstance(error, Refused) else b""
-    return ErrorResponse(number, name_of_error(error), str(error), exit_code_of(error), refusal)
+    message = str(error)[:_MAX_ERROR_CHARACTERS].encode(errors="backslashreplace").decode()
+    return ErrorResponse(number, name_of_error(error), message, exit_code_of(error), refusal)

@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from time import monotonic
@@ -48,6 +49,7 @@ class Queries:
         self._results: dict[bytes, bytes] = {}
         """The results in this round by encoded query, until the state changes."""
         self._is_observing = False
+        self._runs = Counter[str]()
 
     async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
         """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
@@ -104,6 +106,18 @@ class Queries:
         self._due.clear()
 
     def _run(self, query: Query[Any, Any]) -> bytes:
+        """Run a query. Check runs 1, 2, 4, 8... of each method for changes, which is expensive."""
+        name = type(query).__name__
+        self._runs[name] += 1
+        result = self._evaluate(query)
+        if self._runs[name].bit_count() == 1 and self._node.undo_changes():
+            result = self._evaluate(query)  # Something else may have made that change.
+            if self._node.undo_changes():
+                del self._runs[name]
+                raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
+        return result
+
+    def _evaluate(self, query: Query[Any, Any]) -> bytes:
         name, state = type(query).__name__, self._node.state
         limit = self._node.config.election_timeout / 2
         try:
@@ -116,7 +130,7 @@ class Queries:
                 f"{name} was stopped after {limit:g} s, because it blocks the member: make it do "
                 "less, or keep an index in the State"
             ) from None
-        except (Exception, SystemExit) as error:
+        except (Exception, SystemExit, asyncio.CancelledError) as error:
             raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
         try:
             data = self.codec.encode_result(query, result)

@@ -8,7 +8,8 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from wraft.core import Call, Context
+from wraft.core import Call, Context, Refused
+from wraft.core._state_machine.commands import Query, as_query
 from wraft.core._state_machine.digest import digest_of
 from wraft.core._state_machine.introspection import (
     apply_function,
@@ -274,18 +275,20 @@ def check_state(make: Callable[[], Any], *commands: Any) -> None:
             getattr(Suite(), name)()
 
 
-def check_update(old: Callable[[], Any], new: Callable[[], Any], *commands: Any) -> None:
+def check_update(old: Callable[[], Any], new: Callable[[], Any], *calls: Any) -> None:
     """Test a rolling update: ``check_update(old.Shop, Shop, old.Shop.sell("Tea"))``.
 
     It applies the commands twice over, and updates a member before each of them. Until the switch,
     all must return what the old program returns, and afterwards they must have the same state.
 
-    :param commands: commands of the old State, which should fill each of its fields
+    :param calls: commands of the old State, which should fill each of its fields, and its queries
     :raises AssertionError: the update would make members differ
     """
     before = StateMachine(old())
     before.use_version(before.supported_version)
     before.timeline.cluster = "test"
+    queries = [as_query(one) for one in calls if isinstance(as_query(one), Query)]
+    commands = [one for one in calls if not isinstance(as_query(one), Query)]
     members: list[StateMachine] = []
     for number, command in enumerate([*commands, *commands, None], 1):
         members.append(StateMachine(new()))
@@ -304,6 +307,12 @@ def check_update(old: Callable[[], Any], new: Callable[[], Any], *commands: Any)
                     f"{command!r} gives {expected!r}, but {actual!r} on a member that was updated "
                     f"after {updated} commands. {_UPDATE_ADVICE}"
                 )
+            for query in queries:
+                expected, actual = _answer(before, query), _answer(members[0], query)
+                assert actual == expected, (
+                    f"{query!r} gives {expected!r}, but {actual!r} on an updated member. Queries "
+                    "also run before on_upgrade: let it set a field that they can check"
+                )
     for member in members:
         with _explained():
             member.upgrade_to(member.supported_version)
@@ -317,6 +326,14 @@ def _explained() -> Iterator[None]:
         yield
     except (UnsupportedVersion, StateFailed) as error:
         raise AssertionError(str(error)) from error
+
+
+def _answer(machine: StateMachine, query: Query[Any, Any]) -> object:
+    """Return the result as plain data, because each program has its own classes."""
+    try:
+        return msgspec.to_builtins(query(machine.state))
+    except Refused as error:
+        return f"Refused: {error}"
 
 
 def _describe(machine: StateMachine, outcome: Any, command: object) -> object:

@@ -53,8 +53,9 @@ RESET_BACKOFF_AFTER = 10.0
 """After these seconds in the room, earlier failures are forgotten."""
 _BURST = 40.0
 """An introducer is disconnected when it is this many seconds ahead of its allowed rate: 500 frames,
-1 MiB, 10 arriving members or 50 members in welcomes a second. Each member costs an attempt to
-connect, and the welcome to a full room must fit."""
+1 MiB or 10 new members a second. Each new member costs an attempt to connect."""
+_WELCOME_RATE = 50
+"""Members per second. After a large welcome, the client waits longer before it joins again."""
 
 _UNREACHABLE = (
     "The introducer cannot be reached; trying again. Existing connections are not affected."
@@ -110,7 +111,7 @@ class IntroducerClient:
         self._phase = _Phase.CLOSED
         self._failures = 0
         self._first_delay = FIRST_DELAY
-        self._joined_at = 0.0
+        self._joined_at = self._next_join = 0.0
         self._received = LeakyBucket()
 
     def connect(self) -> None:
@@ -181,7 +182,7 @@ class IntroducerClient:
         else:
             if isinstance(frame, Welcome):
                 now = self._joined_at = self._clock()
-                self._received.add(now, len(frame.members) / 50)
+                self._next_join = now + len(frame.members) / _WELCOME_RATE
                 self._phase, self.deadline = _Phase.JOINED, now + PING_INTERVAL
                 self._liveness = Liveness(now, interval=PING_INTERVAL, dead_after=2 * PING_INTERVAL)
                 self._set_state(IntroducerState.JOINED)
@@ -222,7 +223,8 @@ class IntroducerClient:
             self._failures = 0
         self._failures += 1
         self._close()
-        self.deadline = now + self._next_delay(was_in_room=was_in_room, is_refused=is_refused)
+        delay = self._next_delay(was_in_room=was_in_room, is_refused=is_refused)
+        self.deadline = max(now + delay, self._next_join)
         self._on_disconnected(self)
         if refusal is not None:
             self._set_state(IntroducerState.REFUSED, refusal.message, refusal.code)
