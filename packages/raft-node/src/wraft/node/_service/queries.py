@@ -12,8 +12,7 @@ import asyncio
 import signal
 import threading
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
+from functools import cached_property
 from time import monotonic
 from typing import TYPE_CHECKING, Any, Final
 
@@ -50,6 +49,10 @@ class Queries:
         """The results in this round by encoded query, until the state changes."""
         self._is_observing = False
         self._runs = Counter[str]()
+
+    @cached_property
+    def _limit(self) -> _TimeLimit:
+        return _TimeLimit(self._node.config.election_timeout / 2)
 
     async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
         """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
@@ -119,16 +122,15 @@ class Queries:
 
     def _evaluate(self, query: Query[Any, Any]) -> bytes:
         name, state = type(query).__name__, self._node.state
-        limit = self._node.config.election_timeout / 2
         try:
-            with _time_limit(limit):
+            with self._limit:
                 result = self.codec.run(query, state)
         except RaftError:
             raise  # such as `Refused`
         except _TooSlow:
             raise QueryFailed(
-                f"{name} was stopped after {limit:g} s, because it blocks the member: make it do "
-                "less, or keep an index in the State"
+                f"{name} was stopped after {self._limit.seconds:g} s, because it blocks the "
+                "member: make it do less, or keep an index in the State"
             ) from None
         except (Exception, SystemExit, asyncio.CancelledError) as error:
             raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
@@ -147,27 +149,32 @@ class _TooSlow(BaseException):
     """Interrupts a query, which must not catch it."""
 
 
-@contextmanager
-def _time_limit(seconds: float) -> Iterator[None]:
-    """Raise `_TooSlow` after this much processor time, if this is the main thread.
+class _TimeLimit:
+    """Raises `_TooSlow` after this much processor time, if this is the main thread.
 
     Otherwise a query that loops would stop each member that its client turns to.
     """
-    if threading.current_thread() is not threading.main_thread() or not hasattr(
-        signal, "setitimer"
-    ):
-        yield
-        return
-    is_running = True
 
-    def interrupt(*_: object) -> None:
-        if is_running:
+    _is_running = False
+
+    def __init__(self, seconds: float) -> None:
+        self.seconds = seconds
+        is_main = threading.current_thread() is threading.main_thread()
+        self._is_available = is_main and hasattr(signal, "setitimer")
+        if self._is_available:  # Doing this for each query would take longer than most queries.
+            signal.signal(signal.SIGVTALRM, _TimeLimit._interrupt)
+
+    @staticmethod
+    def _interrupt(*_: object) -> None:
+        if _TimeLimit._is_running:
             raise _TooSlow
 
-    signal.signal(signal.SIGVTALRM, interrupt)
-    try:
-        signal.setitimer(signal.ITIMER_VIRTUAL, seconds, seconds)
-        yield
-    finally:
-        is_running = False
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+    def __enter__(self) -> None:
+        if self._is_available:
+            _TimeLimit._is_running = True
+            signal.setitimer(signal.ITIMER_VIRTUAL, self.seconds, self.seconds)
+
+    def __exit__(self, *_: object) -> None:
+        if self._is_available:
+            _TimeLimit._is_running = False
+            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
