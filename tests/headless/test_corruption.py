@@ -63,8 +63,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     restored = new_cluster.member("restored", state="words:Words")
     restored.program = tmp_path
     restored.run("restore", "--alone", str(followers[1].directory / "corrupt-first.backup"))
-    restored.start_without_waiting(*STEADY)
-    restored.run("wait")
+    restored.start(*STEADY)
     assert 0 < json.loads(restored.run("state"))["luck"] != float(luck)
     restored.kill()
 

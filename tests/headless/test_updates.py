@@ -99,4 +99,4 @@ def test_no_write_fails_while_all_servers_are_updated(
     assert client.errors == []
     assert int(members[0].run("propose", take_back)) >= 0
     sold = json.loads(members[1].run("state"))["sold"]
-    assert sold["Tea"] + sold["tea"] == len(client.sold) - 1
+    assert sold == {"tea": len(client.sold) - 1}
