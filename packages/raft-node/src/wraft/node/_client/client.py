@@ -28,7 +28,7 @@ from msgspec import DecodeError
 from msgspec.structs import replace
 
 from wraft.coordination import Coordination
-from wraft.coordination.unstable import Access, with_owner
+from wraft.coordination.unstable import Access, Command, with_owner
 from wraft.coordination.unstable import Query as CoordinationQuery
 from wraft.core import Call, MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
 from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
@@ -286,6 +286,8 @@ class Client(Generic[S_co]):
     async def propose(self, command: Call[S_co, T], /) -> T: ...
     @overload
     async def propose(self: _OfApplyState[C, T], command: C, /) -> T: ...
+    @overload  # pyright cannot match the previous one with `MemberConnection`.
+    async def propose(self: Client[Coordination], command: Command, /) -> int: ...
     async def propose(self, command: Any, /) -> Any:
         """Apply a command exactly once, and return its result. See `Node.propose` for errors.
 
@@ -304,6 +306,10 @@ class Client(Generic[S_co]):
     async def propose_many(
         self: _OfApplyState[C, T], commands: Iterable[C], /
     ) -> list[T | errors.RaftError]: ...
+    @overload
+    async def propose_many(
+        self: Client[Coordination], commands: Iterable[Command], /
+    ) -> list[int | errors.RaftError]: ...
     async def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
         """Apply commands in order, and return a result or an error for each.
 
