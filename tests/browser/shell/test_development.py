@@ -208,4 +208,4 @@ def test_mistakes_of_the_state_are_shown_immediately(context: BrowserContext, ap
     # After a reload, the first view may come before the command is applied again.
     mistake = "state.items.clear() or "
     app.edit("page.py", 'h1("Groceries"', f'h1({mistake}"Groceries"')
-    expect(error(page, "Items.items has the keys [], but")).to_be_visible()
+    expect(error(page, "Items.items was changed outside a command")).to_be_visible()
