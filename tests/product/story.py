@@ -353,6 +353,7 @@ class Story:
     async def check_file(self, text: str, source: Element, person: Person) -> None:
         check_timers(text)
         self._ship("correct")
+        key = person.key  # The page may move to a new link while the file is being opened.
         device, promise = self.world.new_device(), "a copy is complete"
         await device.open("#overview")
         await self._expect(device, lambda page: bool(page.find("open-file")), promise)
@@ -366,7 +367,7 @@ class Story:
             lambda page: bool(page.find("saving")) and expected <= saved_facts(page),
             promise,
         )
-        self.check_kind((device.fragment or "").strip("#/"), person.key)
+        self.check_kind((device.fragment or "").strip("#/"), key)
         await device.click((await device.look()).all("panel-toggle")[0])
         await self._expect(device, lambda page: bool(page.find("save-file")), promise)
         check_timers(await device.download((await device.look()).all("save-file")[0]) or "")

@@ -172,7 +172,8 @@ class StateCopies(Timed):
             try:
                 data = machine.snapshot()
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
-                _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
+                if not machine.unstorable:  # That is reported already, with its remedy.
+                    _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
                 then = configuration_at(self._raft, index)
                 return StateChunk(
