@@ -106,7 +106,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a page saves an empty state before a repair",
         "test_windows_with_a_random_state_say_so_and_offer_their_own",
-        "web/_shell/member_runner.py",
+        "web/_shell/session/runner.py",
         "keep_corrupt(node.contents)",
         "keep_corrupt(node.contents._replace(state=page.make_state()))",
     ),
@@ -141,7 +141,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a page saves a wrong file without a warning",
         "test_it_asks_before_it_saves_a_file_that_may_be_wrong",
-        "web/_shell/session.py",
+        "web/_shell/session/presenter.py",
         "may_be_wrong=is_corrupt or is_behind",
         "may_be_wrong=False",
     ),

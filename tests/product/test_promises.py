@@ -16,22 +16,22 @@ pytestmark = pytest.mark.timeout(900)
 REGRESSIONS = Path(__file__).with_name("regressions.txt")
 
 BUGS = {
-    "nothing saved is lost": ("web/_shell/dialogs/menu.py", "if self._keep_copy():", "if True:"),
+    "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy():", "if True:"),
     "nothing typed vanishes": (
         "web/_shell/storage/cluster_store.py",
         "return found.items()",
         "return ()",
     ),
     "the page tells the truth": (
-        "web/_shell/saving.py",
+        "web/_shell/ui/saving.py",
         '"To share it, keep it open."',
         "_MAY_CLOSE",
     ),
-    "no dead end": ("web/_shell/copies.py", "self._retire(version.text)", "pass"),
-    "no silent fork": ("web/_shell/screen.py", "if status.peers.other_clusters:", "if False:"),
-    "private": ("web/_shell/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
+    "no dead end": ("web/_shell/model/copies.py", "self._retire(version.text)", "pass"),
+    "no silent fork": ("web/_shell/ui/screen.py", "if status.peers.other_clusters:", "if False:"),
+    "private": ("web/_shell/ui/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (
-        "web/_shell/session.py",
+        "web/_shell/session/presenter.py",
         "self.room.salvage",
         "lambda: type(own := self.node.contents)(self.page.make_state(), own.timeline)",
     ),

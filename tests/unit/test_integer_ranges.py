@@ -17,7 +17,7 @@ from wraft.transport.common.unstable.signalling import ServerFrame
 from wraft.transport.tcp import _control_frames as control_frames
 from wraft.transport.webrtc._mqtt import room
 from wraft.transport.webrtc._signalling import signals
-from wraft.web._shell.presence import Announcement
+from wraft.web._shell.model.presence import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),

@@ -23,8 +23,8 @@ from wraft.transport.common.unstable import decoding as json_decoding
 from wraft.transport.common.unstable import framing
 from wraft.transport.webrtc._mqtt import room
 from wraft.transport.webrtc._signalling import frames
-from wraft.web._shell.identity import Profile
-from wraft.web._shell.presence import MARK, People
+from wraft.web._shell.model.identity import Profile
+from wraft.web._shell.model.presence import MARK, People
 
 MEMBER = "0123456789abcdef"
 

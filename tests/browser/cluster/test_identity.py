@@ -75,7 +75,8 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
     # Under a new link, a known device is not asked.
     for name in "invite", "invite-options", "new-link", "make-link":
         ola.by_id(name).click()
-    expect(ola.by_id("message").filter(has_text="This is the new link.")).to_be_visible()
+    expect(ola.by_id("link-is-new")).to_be_visible()
+    ola.by_id("close-invite").click()
     world.link = ola.fragment
     expect_holders(world.open(tablet), "Ola", "Yours, as Ada")
     pick(world.open(laptop), "Ada")

@@ -35,7 +35,8 @@ def test_after_a_removal_the_other_device_is_sent_a_new_link(
     assert violations(ann.page, 360, "dark") == []
     ann.by_id("make-link").click()
 
-    expect(ann.by_id("message")).to_contain_text("This is the new link.")
+    expect(ann.by_id("link-is-new")).to_be_visible()
+    ann.by_id("close-invite").click()
     expect(bob.by_id("old-link")).to_contain_text("Ask for the new link.")
     bob.picture("shut-out")
     bob.close()

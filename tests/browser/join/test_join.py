@@ -226,7 +226,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, "room.observe(draw)\nawait room.do.clap()")
     person, before = python(ben, "room.me.id"), python(ben, "room.status.node_id")
 
-    python(ann, f"await room._tab.session.node.admin.change_members(remove=['{before}'])")
+    python(ann, f"await room._tab.presenter.node.admin.change_members(remove=['{before}'])")
     expect(ben.locator("#status")).to_contain_text("This device was removed.")
     python(ann, "await room.keep()\nawait room.do.clap()\nawait room.close()")
 
@@ -243,7 +243,8 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, "room.presence.identity._note(is_owner=True)")
     for name in "invite", "invite-options", "new-link", "make-link":
         ben.get_by_test_id(name).click()
-    expect(ben.get_by_test_id("message")).to_contain_text("This is the new link.")
+    expect(ben.get_by_test_id("link-is-new")).to_be_visible()
+    ben.get_by_test_id("close-invite").click()
     assert (new_key := python(ben, "room.key")) != key
     python(ben, f"await room.close()\nroom = await {join}, key='{key}', bar=True)")
     assert python(ben, "room.key") == new_key

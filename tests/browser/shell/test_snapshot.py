@@ -32,7 +32,7 @@ json.dumps([
 NOT_PRELOADED = r"""
 import dis, json, sys
 ahead = set(sys.modules)
-import wraft.web._shell.shell
+import wraft.web._shell.hosts.app_host
 
 def imports(name):
     code = sys.modules[name].__loader__.get_code(name)

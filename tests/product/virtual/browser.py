@@ -172,7 +172,8 @@ class _Page(AppProcess):
         )
         if self.device.update_cache() and self._is_reload:
             self._request_update()
-        sys.modules["wraft.web._shell.shell"].start(json.dumps(self.device.settings), None, screens)
+        host = sys.modules["wraft.web._shell.hosts.app_host"]
+        host.start(json.dumps(self.device.settings), None, screens)
 
     def _request_update(self) -> str:
         is_current = self.device.update_cache()
@@ -396,4 +397,4 @@ def install() -> None:
     patch(localstorage, "local_area", lambda: _page().device.area)
     patch(localstorage, "lock_member", _lock_member)
     patch(indexeddb, "this_browser", lambda: fake_browser(_page().device.databases))
-    importlib.import_module("wraft.web._shell.shell")
+    importlib.import_module("wraft.web._shell.hosts.app_host")

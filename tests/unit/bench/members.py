@@ -17,9 +17,9 @@ from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
 from wraft.core import Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.web._shell.identity import Identity
+from wraft.web._shell.model.identity import Identity
+from wraft.web._shell.session.room import MemberRoom
 from wraft.web._shell.storage.cluster_store import ClusterStore
-from wraft.web._shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
 
@@ -42,7 +42,7 @@ class Member:
         self.results: list[Result] = []
         store = ClusterStore(FakeArea(), Mock(), "bench", KEY)
         internals: Any = None  # a run does not use them
-        self.window = WindowMember(
+        self.window = MemberRoom(
             self.document, self.node, store, "/", internals, identity=Identity(store)
         )
         self.runner: Runner

@@ -3,8 +3,8 @@
 import pytest
 
 from tests.unit.web.fake_page import FakePage, FakeRoot
-from wraft.web._shell import document
 from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.ui import document
 
 
 @pytest.fixture(autouse=True)

@@ -10,8 +10,8 @@ from typing import Any
 from unittest.mock import Mock
 
 from tests.fakes.localstorage import FakeArea
-from wraft.web._shell.document import Document
 from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.ui.document import Document
 from wraft.web._view.rendering import call_handler
 from wraft.web.html import Child, Element, Node, nodes
 from wraft.web.testing import _check_keys, _text

@@ -28,6 +28,7 @@ from bench.view.raw_state import raw_state
 from bench.view.results import downloads, results
 from wraft.web import FullRoom, Root
 from wraft.web import html as h
+from wraft.web.app import PageOptions
 
 _log = logging.getLogger("bench")
 
@@ -37,6 +38,8 @@ UPDATE_INTERVAL: Final = 0.25
 
 class BenchPage:
     """Satisfies `wraft.web.app.Page`."""
+
+    options = PageOptions()
 
     def make_state(self) -> BenchState:
         return BenchState()

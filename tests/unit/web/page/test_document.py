@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.web.fake_page import FakePage
 from wraft.web import html as h
-from wraft.web._shell.page.messages import MAX_MESSAGES, MessageBar, Question
+from wraft.web._shell.ui.messages import MAX_MESSAGES, MessageBar, Question
 
 
 async def test_an_app_that_was_left_leaves_nothing_behind(html: FakePage) -> None:

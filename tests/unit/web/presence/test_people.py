@@ -10,8 +10,8 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core import Stopped
-from wraft.web._shell.identity import Profile, css_colour
-from wraft.web._shell.presence import MARK, Announcement, People
+from wraft.web._shell.model.identity import Profile, css_colour
+from wraft.web._shell.model.presence import MARK, Announcement, People
 
 
 class Room:

@@ -10,9 +10,10 @@ import pytest
 from tests.fakes.localstorage import FakeArea
 from tests.unit.statuses import make_status
 from tests.unit.web.fake_page import FakePage
-from wraft.web._shell.identity import Identity, Profile, initials
-from wraft.web._shell.presence import People, PeopleBar
+from wraft.web._shell.model.identity import Identity, Profile, initials
+from wraft.web._shell.model.presence import People, Presence
 from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.ui.people import PeopleBar
 from wraft.web.app import Person
 
 
@@ -21,10 +22,11 @@ async def people(html: FakePage) -> Any:
     """Those in the bar of the person Quiet Otter."""
     store = ClusterStore(FakeArea(), Mock(), "counter", "ab" * 16)
     node = Mock(admin=Mock(metadata={}), status=lambda: make_status(leader=None))
-    bar = PeopleBar(html, node, store, Identity(store))
-    bar.people = Mock(spec=People, profile=Profile("Quiet Otter", 2), others=(), devices={})
+    presence = Presence(html, node, store, Identity(store))
+    presence.people = Mock(spec=People, profile=Profile("Quiet Otter", 2), others=(), devices={})
+    bar = PeopleBar(html, presence)
     html.show("bar", lambda: (bar.view(), bar.dialog()))
-    return bar.people
+    return presence.people
 
 
 async def test_of_many_people_the_last_ones_share_a_number(html: FakePage, people: Any) -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.fakes.localstorage import FakeArea
-from wraft.web._shell.identity import (
+from wraft.web._shell.model.identity import (
     COLOURS,
     Profile,
     clean_name,

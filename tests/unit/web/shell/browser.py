@@ -18,11 +18,12 @@ from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.transport.common import Durability, Kind, PeerStats, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
-from wraft.web._shell.identity import make_owner
-from wraft.web._shell.member_runner import MemberRunner
+from wraft.web._shell.model.identity import make_owner
 from wraft.web._shell.page.settings import Settings
-from wraft.web._shell.session import Session
+from wraft.web._shell.session.presenter import Presenter
+from wraft.web._shell.session.runner import MemberRunner
 from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web.app import PageOptions
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
 
@@ -50,8 +51,7 @@ class CounterApp:
 
     member: Any
     root: Any
-    viewable = True
-    missing_items = staticmethod(lambda now, old: [("rest", Add(old.total - now.total))])
+    options = PageOptions(lambda now, old: [("rest", Add(old.total - now.total))], viewable=True)
 
     def make_state(self) -> Counter:
         return Counter()
@@ -121,8 +121,14 @@ class Browser:
             "/",
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
+            evict=self._evict,
             platform=NativePlatform(),
         )
+
+    async def _evict(self, store: ClusterStore) -> None:
+        """No other tab yields."""
+        async with store.lock():
+            pass
 
     def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
         kind = PartTransport if self.settings.keepers else Transport
@@ -142,17 +148,17 @@ class Browser:
         def holds() -> bool:
             if condition():
                 return True
-            if self.runner.session is not None:
-                self.runner.session.poll()
+            if self.runner.presenter is not None:
+                self.runner.presenter.poll()
             self.page.flush()
             return condition()
 
         await eventually(holds)
 
     @property
-    def session(self) -> Session:
-        assert self.runner.session is not None
-        return self.runner.session
+    def session(self) -> Presenter:
+        assert self.runner.presenter is not None
+        return self.runner.presenter
 
     async def click(self, *names: str) -> None:
         """Click each of these elements as soon as it is shown."""

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Devices
-from wraft.web._shell import new_link
+from wraft.storage import localstorage
 
 
 @pytest.fixture(autouse=True)
@@ -23,7 +23,7 @@ def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
         held.append(member)
         return SimpleNamespace(release=lambda: released.append(member))
 
-    monkeypatch.setattr(new_link, "lock_member", hold)
+    monkeypatch.setattr(localstorage, "lock_member", hold)
     yield held
     assert sorted(held) == sorted(released), "another tab can continue"
 

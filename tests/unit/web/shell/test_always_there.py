@@ -5,8 +5,8 @@ import shlex
 from msgspec.structs import replace
 
 from wraft.node._cli import run
-from wraft.web._shell.dialogs.invite import keep_command
 from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.ui.invite import keep_command
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")

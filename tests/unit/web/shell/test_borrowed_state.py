@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from tests.unit.statuses import make_status
 from wraft.core import Status, errors
 from wraft.core.status import OtherCluster
-from wraft.web._shell.borrowed_state import BorrowedState
+from wraft.web._shell.model.borrowed_state import BorrowedState
 
 NEWCOMER = make_status(node_id="new", voters=(), leader=None, connected=("a", "b", "c"))
 

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.transport.webrtc import PeerLeft
-from wraft.web._shell.network import (
+from wraft.web._shell.ui.connection import (
     INCOMPATIBLE,
     UNREACHABLE,
     ConnectionFailures,

@@ -14,7 +14,7 @@ from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devi
 from wraft.core import Context, Stopped
 from wraft.core.recovery import restore_backup
 from wraft.transport.common import new_key
-from wraft.web._shell.copies import open_copy
+from wraft.web._shell.model.copies import open_copy
 from wraft.web._shell.page.urls import parse_fragment
 
 SET, FATAL, DELAY = Add(0), Add(666), 3600

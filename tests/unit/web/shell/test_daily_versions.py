@@ -10,7 +10,7 @@ import pytest
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.waiting import eventually
 from wraft.storage.localstorage import QUOTA, keys_under, usage
-from wraft.web._shell import copies
+from wraft.web._shell.model import daily_versions
 from wraft.web._shell.page.urls import parse_fragment
 from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, delete_cluster
 
@@ -28,7 +28,7 @@ def skip(monkeypatch: pytest.MonkeyPatch) -> Skip:
         def time(self) -> float:
             return self.now
 
-    monkeypatch.setattr(copies, "time", calendar := Calendar())
+    monkeypatch.setattr(daily_versions, "time", calendar := Calendar())
     return lambda seconds: setattr(calendar, "now", calendar.now + seconds)
 
 
@@ -75,7 +75,7 @@ async def test_what_is_missing_can_be_added_also_under_a_new_link(
     browser = await devices.add(bootstrap=True)
     await count_for_days(browser, skip, 2)
     await browser.app.member.propose(Add(-2))
-    browser.session.new_link.open_dialog()
+    browser.session.new_link.open()
     browser.page.redraw()
     await browser.click("make-link")
     await devices.restarts(browser)
@@ -109,7 +109,7 @@ async def test_the_oldest_versions_yield_to_the_limit_and_to_other_data(
     area = browser.area
     await count_for_days(browser, skip, 1)
     size = usage(area, browser.store.item_key(DAILY_VERSIONS))
-    monkeypatch.setattr(copies, "MAX_DAILY_UNITS", 3.5 * size)
+    monkeypatch.setattr(daily_versions, "MAX_DAILY_UNITS", 3.5 * size)
     await count_for_days(browser, skip, 4)
     assert totals(browser) == [5, 4, 3]
     area.setItem("journal", "x" * (QUOTA // 2 - area.used + size // 2))

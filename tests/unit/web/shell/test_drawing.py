@@ -9,8 +9,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from wraft.web._shell.document import FRAME, MIN_INTERVAL, DrawScheduler
-from wraft.web._shell.window_member import SLOW_AFTER, PendingChanges
+from wraft.web._shell.session.room import SLOW_AFTER, PendingChanges
+from wraft.web._shell.ui.document import FRAME, MIN_INTERVAL, DrawScheduler
 
 
 class Window:

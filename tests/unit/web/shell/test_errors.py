@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import errors
-from wraft.web._shell.page.errors import error_screen, failed_write
+from wraft.web._shell.ui.errors import error_screen, failed_write
 
 
 @pytest.mark.parametrize(

@@ -11,8 +11,8 @@ from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Refused
 from wraft.transport.common import Durability, new_key
-from wraft.web._shell import identity
-from wraft.web._shell.identity import Profile, save_profile
+from wraft.web._shell.model import identity
+from wraft.web._shell.model.identity import Profile, save_profile
 
 
 def listed(browser: Browser) -> list[str]:

@@ -52,6 +52,8 @@ async def test_the_dialog_says_that_a_link_to_view_needs_a_keeper(
     devices: Devices, settings: dict[str, Any], advice: str
 ) -> None:
     browser = await invite(devices, **settings)
+    if settings:
+        await browser.click("choose-devices")
     assert "Keep this page open" in browser.page.text("together")
     await browser.click("link-to-view")
     assert browser.page.text("view-needs-keeper").endswith(advice)

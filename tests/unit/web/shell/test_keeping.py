@@ -9,12 +9,13 @@ import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
-from tests.unit.web.shell.test_new_link import has_total, make_link
+from tests.unit.web.shell.test_new_link import has_total, make_link, meet
 from wraft.core import Status
 from wraft.transport.common import Kind
 from wraft.transport.common.unstable.cluster_key import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web._shell import new_link
+from wraft.web._shell.model import link_rotation, lost_majority
+from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.storage.cluster_store import delete_cluster, stored_clusters
 
 pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
@@ -42,7 +43,7 @@ async def starts_storing(browser: Browser) -> bool:
 
     def could(status: Status) -> bool:
         is_current = status.role == "leader" and status.applied_index == status.log.last_index
-        return is_current and keeping._transport.keepers[0].connected
+        return is_current and keeping.transport.keepers[0].connected
 
     await browser.until(lambda: could(node.status()))
     keeping.poll(node.status())
@@ -83,6 +84,8 @@ async def test_new_links_and_restored_versions_keep_their_kind(
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
     await ann.shows("saving", saved)
+    if kind is Kind.DEVICES:
+        await ann.click("invite", "choose-devices", "close-invite")
     make_link(ann)
     await devices.restarts(ann)
     assert kind_of(ann.key) is kind
@@ -96,7 +99,7 @@ async def test_new_links_and_restored_versions_keep_their_kind(
 async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
     devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(new_link, "_CLOSE_TIMEOUT", 60)
+    monkeypatch.setattr(link_rotation, "_CLOSE_TIMEOUT", 60)
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
     await is_saved_on_server(ann)
@@ -108,6 +111,7 @@ async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
         assert old.keeper_id is None
         await devices.restarts(ann)
         await ann.shows("kind", name)
+        assert ann.page.is_shown("link-is-new")
         await ann.shows("saving", f"Saved on {saved}.")
         assert (ann.app.member.state.total, ann.messages) == (7, [])
         assert await listed(ann) == [ann.store.name]
@@ -116,3 +120,69 @@ async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
     await delete_cluster(ann.area, ann.store.browser, "counter", ann.store.name)
     assert list(ann.area.items) == ["raft-person"]
     assert await listed(ann) == []
+
+
+async def test_the_first_invitation_asks_whether_the_link_should_always_work(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    devices.use_keeper(keeper.url, Kind.DEVICES)
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await ann.click("invite")
+    assert not any(map(ann.page.is_shown, ("invite-link", "code", "owner-link")))
+    assert ann.page.is_shown("member-link"), "the demo needs no answer"
+    await ann.click("choose-kept")
+    await devices.restarts(ann)
+    await ann.until(lambda: ann.page.is_shown("invite-link"))
+    await is_saved_on_server(ann)
+    await devices.reload(ann)
+    assert ann.page.is_shown("link-is-new"), "until she has closed the dialog"
+    await ann.click("close-invite")
+    await devices.reload(ann)
+    assert not ann.page.is_shown("link-is-new")
+    await devices.close(ann)
+    devices.key = ann.key
+    await has_total(await devices.add(), 7)
+
+
+@pytest.mark.parametrize("why", ["answered", "created so", "shared"])
+async def test_nobody_is_asked_after_the_kind_is_settled(
+    devices: Devices, keeper: TappedKeeper, why: str
+) -> None:
+    devices.use_keeper(keeper.url, Kind.DEVICES)
+    ann = await devices.add(bootstrap=True)
+    if why == "answered":
+        await ann.click("invite", "choose-devices")
+    elif why == "created so":
+        choose_kind(ann.store)
+    else:
+        await (await devices.add()).app.member.propose(Add(1))
+    await devices.reload(ann)
+    await ann.click("invite")
+    assert ann.page.is_shown("invite-link")
+    assert (ann.key, ann.page.text("change-kind")) == (devices.key, "Get a link that always works")
+
+
+async def test_a_paused_list_continues_on_the_server_and_the_others_add_what_they_have(
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
+    devices.use_keeper(keeper.url, Kind.DEVICES)
+    ann, bob, cat = await meet(devices, 3, target_size=3)
+    await devices.close(ann)
+    await bob.app.member.propose(Add(2))
+    for one in bob, cat:
+        await devices.close(one)
+    await devices.reload(ann)
+    await ann.click("kept-link")
+    assert ann.page.is_shown("without-the-others")
+    await ann.click("make-link")
+    for _ in "recovery", "new link":
+        await devices.restarts(ann)
+    await is_saved_on_server(ann)
+    assert ann.page.is_shown("link-is-new")
+    await devices.close(ann)
+    await devices.open(bob, ann.key)
+    await has_total(bob, 7)
+    await bob.click("add-old-version", "confirm")
+    await has_total(bob, 9)

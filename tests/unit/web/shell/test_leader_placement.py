@@ -7,7 +7,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from wraft.web._shell.leader_placement import LeaderPlacement
+from wraft.web._shell.model.leader_placement import LeaderPlacement
 
 
 async def takeovers(reads: Sequence[float], ping: float) -> list[float]:

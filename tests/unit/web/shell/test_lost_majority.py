@@ -5,14 +5,14 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Status
 from wraft.core.status import PeerLogSummary
-from wraft.web._shell.dialogs.recovery import describe_offer, member_logs, new_cluster_question
-from wraft.web._shell.lost_majority import (
+from wraft.web._shell.model.lost_majority import (
     ASK_AFTER,
     OFFER_AFTER,
     SURVEY_INTERVAL,
     MajorityWatch,
     is_majority_lost,
 )
+from wraft.web._shell.ui.recovery import describe_offer, member_logs, new_cluster_question
 from wraft.web.html import nodes
 from wraft.web.testing import _text
 

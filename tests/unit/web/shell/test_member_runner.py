@@ -14,9 +14,9 @@ from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Refused, name_of
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import IntroducerRejected, NotAuthenticated
-from wraft.web._shell.member_runner import identify_member, voter_priority
-from wraft.web._shell.page.messages import Message
+from wraft.web._shell.session.runner import identify_member, voter_priority
 from wraft.web._shell.storage.cluster_store import last_bookmark
+from wraft.web._shell.ui.messages import Message
 from wraft.web._tools.builder.pages import static_part
 
 
@@ -231,7 +231,7 @@ async def test_if_nobody_has_the_data_the_user_is_told_to_ask_the_sender() -> No
     await browser.shows("opening", "cannot be reached")
     assert not browser.page.is_shown("needs-sender")
     browser.transport.introducer_state = "joined"
-    await browser.shows("needs-sender", "ask the sender")
+    await browser.shows("needs-sender", "Ask the sender")
     browser.runner.stop()
     await task
 

@@ -7,8 +7,8 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Admin
 from wraft.core.errors import NoLeader, OperationRefused, OutcomeUnknown, RaftError
-from wraft.web._shell.dialogs.members import MemberAction, change_member, member_actions
-from wraft.web._shell.page.messages import Message
+from wraft.web._shell.ui.members import MemberAction, change_member, member_actions
+from wraft.web._shell.ui.messages import Message
 
 REPLACE = MemberAction("replace", "c", "x")
 REMOVE = MemberAction("remove", "c")

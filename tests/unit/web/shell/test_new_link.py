@@ -15,11 +15,12 @@ from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
 from wraft.core.errors import StorageInUse
 from wraft.core.memory import MemoryNetwork
+from wraft.storage import localstorage
 from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.common.unstable.cluster_key import cluster_name, durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web._shell import lost_majority, new_link
-from wraft.web._shell.new_link import EARLIER, NewLink
+from wraft.web._shell.model import lost_majority
+from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation
 from wraft.web._shell.storage.cluster_store import last_bookmark
 
 
@@ -113,7 +114,7 @@ async def test_a_list_made_without_the_old_key_is_offered_nothing(
     for one in ann, bob:
         await devices.open(one, eve.key)
         await has_total(one, 0)
-        await one.session.new_link._tasks["adopt"]
+        await one.session.rotation._tasks["adopt"]
         one.page.flush()
         assert not any(map(one.page.is_shown, ("left-behind", "old-version")))
         assert not one.app.member.is_owner
@@ -161,7 +162,7 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
     await devices.open(bob, ann.key)
     await bob.until(lambda: bob.page.is_shown("left-behind"))
     with monkeypatch.context() as patch:
-        patch.setattr(new_link, "lock_member", in_another_tab)
+        patch.setattr(localstorage, "lock_member", in_another_tab)
         bob.page.click("add-left-behind")
         await bob.shows("message", "Close the tab that shows the old link")
     bob.page.click("add-left-behind")
@@ -187,14 +188,14 @@ async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) ->
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "owner, step",
-    [(Admin, "set_metadata"), (Admin, "prepare_successor"), (NewLink, "_move_changes")],
+    [(Admin, "set_metadata"), (Admin, "prepare_successor"), (LinkRotation, "_move_changes")],
 )
 async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
     devices: Devices, monkeypatch: pytest.MonkeyPatch, owner: type, step: str
 ) -> None:
     bob, ann, cat = await meet(devices, 3, target_size=3)
     original, node = getattr(owner, step), ann.session.node
-    crashing = node.admin, ann.session.new_link
+    crashing = node.admin, ann.session.rotation
 
     async def crash(self: object, *arguments: Any, **options: Any) -> None:
         if self not in crashing:
@@ -230,7 +231,7 @@ async def test_a_link_is_made_although_the_click_comes_during_an_election(device
     ann, *_ = await meet(devices, 3, target_size=3)
     ann.session.node.admin.step_down()
     make_link(ann)
-    await ann.session.new_link._tasks["make"]
+    await ann.session.rotation._tasks["make"]
     ann.page.flush()
     assert not ann.page.text("new-link-error")
     await devices.restarts(ann)
@@ -238,21 +239,46 @@ async def test_a_link_is_made_although_the_click_comes_during_an_election(device
 
 
 @pytest.mark.slow
-async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do(
+async def test_without_a_majority_the_new_link_starts_from_this_devices_copy(
     devices: Devices,
 ) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
-    await bob.shows("new-cluster-title", "If the others never return")
-    make_link(bob)
-    await bob.session.new_link._tasks["make"]
-    await bob.shows("new-link-error", "first continue with this device's copy")
-    bob.page.click("close-new-link", "panel-toggle", "force-new-cluster")
-    bob.page.click("confirm")
+    await bob.click("invite", "new-link")
+    await bob.shows("without-the-others", "it starts from this device's copy")
+    bob.app.member.propose(Add(1))
+    await bob.click("make-link")
+    for _ in "recovery", "new link":
+        await devices.restarts(bob)
+    assert bob.key != devices.key
+    await has_total(bob, 8)
+
+
+@pytest.mark.slow
+async def test_text_submitted_while_waiting_under_the_old_link_is_offered(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    make_link(ann)
+    await devices.restarts(ann)
+    old, other = devices.key, new_key()
+    devices.key, devices.network = ann.key, ann.network
+    bob = await devices.add()
+    for key in old, other:
+        bob.area.setItem(f"raft-web-submitted/counter/{key}/1", '{"title": "milk"}')
+    await devices.reload(bob)
+    await bob.click("add-left-behind")
     await devices.restarts(bob)
-    await bob.until(lambda: bob.page.is_shown("link-offer"))
+    submitted = {key.split("/")[2] for key in bob.area.items if "submitted" in key}
+    assert submitted == {ann.key, other}
+
+
+@pytest.mark.slow
+async def test_a_new_link_is_offered_after_continuing_without_a_device(devices: Devices) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(ann)
+    await bob.click("new-cluster-options", "force-new-cluster", "confirm")
+    await devices.restarts(bob)
     await bob.shows("role", "leader")
-    make_link(bob)
+    await bob.click("offered-new-link", "make-link")
     await devices.restarts(bob)
     assert bob.key != devices.key
     await has_total(bob, 7)
@@ -275,14 +301,14 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await ann.until(devices.tasks[ann].done)
         await keeper.stop()
         await devices.restarts(ann)
-        await ann.until(lambda: "keepers" in ann.session.new_link._tasks)
+        await ann.until(lambda: "keepers" in ann.session.rotation._tasks)
         for _ in range(links - 1):
             await ann.shows("role", "leader")
             make_link(ann)
             await devices.restarts(ann)
         await devices.reload(ann)
         await keeper.start()
-        await ann.until(lambda: not ann.session.new_link._notes.old_keys)
+        await ann.until(lambda: not ann.session.rotation.notes.old_keys)
         await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)

@@ -13,8 +13,9 @@ from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
 from wraft.core._consensus import snapshots
 from wraft.core.errors import StorageFull
 from wraft.core.memory import MemoryNetwork
-from wraft.web._shell import copies
+from wraft.web._shell.model import copies
 from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
+from wraft.web.app import PageOptions
 
 
 async def with_total(devices: Devices, total: int) -> Browser:
@@ -122,7 +123,7 @@ async def test_a_version_with_nothing_missing_stays_until_it_fits_among_the_earl
         if key.startswith("raft-web-daily/"):
             raise OSError("no space")
 
-    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(lambda *_: []))
+    monkeypatch.setattr(CounterApp, "options", PageOptions(lambda *_: []))
     device = await with_total(devices, 7)
     device.area.before_change = refuse_daily_versions
     await switch(devices, device, 1)

@@ -15,10 +15,10 @@ from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import StorageInUse
 from wraft.transport.common import Durability, Kind, new_key
 from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
-from wraft.web._shell import overview
-from wraft.web._shell.overview import Overview
 from wraft.web._shell.storage.cluster_store import ClusterStore
 from wraft.web._shell.storage.data_file import encode_file
+from wraft.web._shell.ui import overview
+from wraft.web._shell.ui.overview import Overview
 
 KEY = "0123456789abcdef" * 2
 

@@ -6,6 +6,7 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
 from wraft.core import Context
+from wraft.web._shell.ui.document import Document
 
 
 @pytest.fixture
@@ -64,7 +65,7 @@ async def test_it_asks_before_it_saves_a_file_that_may_be_wrong(
             raise MemoryError
 
     files: list[str] = []
-    monkeypatch.setattr("wraft.web._shell.document.Document.download", staticmethod(files.append))
+    monkeypatch.setattr(Document, "download", staticmethod(files.append))
     device = await devices.add(bootstrap=True)
     await device.app.member.propose(Add(7))
     if fault == "edited":

@@ -8,8 +8,8 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core.errors import Superseded
 from wraft.core.status import Comparison, Mismatch, PeerStatus
-from wraft.web._shell.saving import describe_saving
-from wraft.web._shell.screen import stopped_notice
+from wraft.web._shell.ui.saving import describe_saving
+from wraft.web._shell.ui.screen import stopped_notice
 
 ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
 COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}

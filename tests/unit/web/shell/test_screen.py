@@ -7,9 +7,16 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Role
 from wraft.storage.localstorage import QUOTA
-from wraft.web._shell.screen import RECOVERED_ALONE, Facts, decide, recovery_notes, storage_warning
 from wraft.web._shell.storage.cluster_store import has_data
 from wraft.web._shell.storage.storage_manager import StorageEstimate
+from wraft.web._shell.ui.connection import UNREACHABLE
+from wraft.web._shell.ui.screen import (
+    RECOVERED_ALONE,
+    Facts,
+    decide,
+    recovery_notes,
+    storage_warning,
+)
 
 MB, GB = 1024**2, 1024**3
 NEW = {"node_id": "d", "voters": (), "connected": (), "applied_index": 0}
@@ -54,7 +61,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
         (
             {"connected": ("b",)},
             {"peers": ["connected", "waiting"], "searched": 4},
-            "a new link, ask for that. 2 more devices wait.",
+            "is here. 2 more devices wait.",
             True,
         ),
     ],
@@ -66,6 +73,34 @@ def test_the_user_learns_which_step_fails(
     assert found is not None
     assert sentence in found.message
     assert found.needs_sender is needs_sender
+
+
+@pytest.mark.parametrize(
+    "others", [{"searched": 4}, {"connection_error": UNREACHABLE}, {"peers": ["connecting"]}]
+)
+@pytest.mark.parametrize("has_keepers", [False, True])
+def test_somebody_who_waits_reads_what_to_ask_of_the_sender(
+    others: dict[str, Any], *, has_keepers: bool
+) -> None:
+    facts = Facts(make_status(**NEW), "list", has_app=False, has_keepers=has_keepers, searched=4)
+    found = decide(facts._replace(**others)).opening
+    assert found is not None
+    assert found.request.startswith("Ask the sender to open it")
+    assert ("a link that always works" in found.request) is has_keepers
+
+
+@pytest.mark.parametrize("connected", [(), ("x",)])
+@pytest.mark.parametrize(
+    "has_keepers, is_owner, action",
+    [(1, 1, "kept-link"), (1, 0, "new-cluster-options"), (0, 1, "new-cluster-options")],
+)
+def test_a_paused_list_offers_a_way_to_continue(
+    connected: tuple[str, ...], action: str, *, has_keepers: bool, is_owner: bool
+) -> None:
+    status = make_status(leader=None, connected=connected, learners=("x",))
+    facts = Facts(status, "list", may_recover=True, has_keepers=has_keepers, is_owner=is_owner)
+    (banner,) = decide(facts).banners
+    assert (banner.name, *banner.buttons) == ("paused", action)
 
 
 def test_a_replaced_link_comes_first_and_names_a_way_out() -> None:

@@ -10,9 +10,9 @@ from tests.unit.web.fake_page import FakePage
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin
 from wraft.core.errors import MissingRelease, UnsupportedVersion
-from wraft.web._shell.document import Document
-from wraft.web._shell.page.errors import outdated_notice
 from wraft.web._shell.storage.cluster_store import PendingChangeStore
+from wraft.web._shell.ui.document import Document
+from wraft.web._shell.ui.errors import outdated_notice
 
 
 @pytest.mark.parametrize("in_snapshot", [False, True])

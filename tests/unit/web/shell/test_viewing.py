@@ -14,7 +14,7 @@ from wraft.core._types import CONFIGURATION, Entry, Release
 from wraft.transport.common import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
-from wraft.web._shell import viewing
+from wraft.web._shell.session import viewing
 
 
 class Keepers:

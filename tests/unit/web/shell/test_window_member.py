@@ -22,9 +22,9 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing.conformance._waiting import until
 from wraft.web import App
 from wraft.web import html as h
-from wraft.web._shell.identity import Identity
+from wraft.web._shell.model.identity import Identity
+from wraft.web._shell.session.room import MemberRoom
 from wraft.web._shell.storage.cluster_store import ClusterStore
-from wraft.web._shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
 INTERNALS: Any = object()
@@ -58,27 +58,27 @@ def make_node(
     )
 
 
-def make_member(page: FakePage, node: Node[Any], **options: bool) -> WindowMember:
+def make_member(page: FakePage, node: Node[Any], **options: bool) -> MemberRoom:
     store = ClusterStore(FakeArea(), fake_browser(FakeIndexedDb()), "counter", KEY)
-    return WindowMember(page, node, store, "/", INTERNALS, identity=Identity(store), **options)
+    return MemberRoom(page, node, store, "/", INTERNALS, identity=Identity(store), **options)
 
 
 @pytest.fixture
 def failures(monkeypatch: pytest.MonkeyPatch) -> list[RaftError]:
     """The errors that the room has reported, or has left to the app."""
     found: list[RaftError] = []
-    monkeypatch.setattr(WindowMember, "_on_failure", lambda _, error: found.append(error))
+    monkeypatch.setattr(MemberRoom, "_on_failure", lambda _, error: found.append(error))
     return found
 
 
 @pytest.fixture
-async def member(html: FakePage) -> AsyncIterator[WindowMember]:
+async def member(html: FakePage) -> AsyncIterator[MemberRoom]:
     async with make_node() as node:
         yield make_member(html, node)
 
 
 async def test_a_failed_proposal_is_raised_and_reported(
-    member: WindowMember, failures: list[RaftError]
+    member: MemberRoom, failures: list[RaftError]
 ) -> None:
     with pytest.raises(CommandFailed, match="13 is not counted"):
         await member.propose(Add(13))
@@ -86,7 +86,7 @@ async def test_a_failed_proposal_is_raised_and_reported(
 
 
 async def test_an_unknown_command_is_a_type_error(
-    member: WindowMember, failures: list[RaftError]
+    member: MemberRoom, failures: list[RaftError]
 ) -> None:
     with pytest.raises(TypeError):
         member.propose("add three")
@@ -195,14 +195,14 @@ async def test_a_guess_has_the_sender_and_the_time(html: FakePage) -> None:
 
 
 async def test_a_refused_change_is_forgotten_if_the_app_does_not_show_it(
-    member: WindowMember, failures: list[RaftError]
+    member: MemberRoom, failures: list[RaftError]
 ) -> None:
     member.propose(Add(13))
     assert len(failures) == 1
     assert not member.changes
 
 
-async def test_links_keep_the_cluster_key(member: WindowMember) -> None:
+async def test_links_keep_the_cluster_key(member: MemberRoom) -> None:
     assert member.link("/active") == f"#{KEY}/active"
     assert (member.route, member.internals) == ("/", INTERNALS)
 
@@ -218,7 +218,7 @@ async def test_data_without_a_title_is_called_by_its_first_contents(html: FakePa
 
 
 async def test_callbacks_get_results_and_errors_that_are_not_reported(
-    member: WindowMember, failures: list[RaftError]
+    member: MemberRoom, failures: list[RaftError]
 ) -> None:
     outcomes: list[object] = []
     member.submit(Add(3), outcomes.append)

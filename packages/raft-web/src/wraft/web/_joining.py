@@ -124,7 +124,7 @@ async def join(
     :raises ValueError: an argument is invalid
     """
     _check_browser()
-    from wraft.web._shell.guest import Guest  # noqa: PLC0415  (it needs JavaScript)
+    from wraft.web._shell.hosts.embedded_host import EmbeddedHost  # noqa: PLC0415  (it needs JavaScript)
     from wraft.web._shell.page.settings import (  # noqa: PLC0415  (only such a page needs it)
         Settings,
     )
@@ -146,7 +146,9 @@ async def join(
         target_size=target_size,
         link=link,
     )
-    room: Any = Guest(make_state, settings, bar=bar, on_message=on_message, fast_loop=fast_loop)
+    room: Any = EmbeddedHost(
+        make_state, settings, bar=bar, on_message=on_message, fast_loop=fast_loop
+    )
     await room.enter(key, create=create, take_over=take_over, wait=timeout)
     joined: JoinedRoom[T] = room
     return joined

@@ -21,7 +21,7 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, overload
 
 if TYPE_CHECKING:
-    from wraft.core import Call, Config, RaftError, Status
+    from wraft.core import Call, Config, RaftError, StateChecks, Status
     from wraft.core.events import Event
     from wraft.core.interfaces import HasApplyState
     from wraft.web.elements import JsElement
@@ -272,17 +272,33 @@ class Commands:
         return propose
 
 
-class Page(Protocol):
-    """A state to replicate, with code that updates the DOM. Most apps use `wraft.web.App` instead.
+MissingItems = Callable[[Any, Any], Iterable[tuple[str, Any]]]
 
-    A device that rejoins keeps its previous state as an old version. If the page defines
-    `missing_items(state, other)`, the shell offers to restore items from an old or daily version.
-    The method must not modify its arguments. For each item that only `other` has, it returns a pair
-    of a description for the user and the command that adds the item to `state`. If that is None,
-    the user is told to repeat the change. Once nothing is missing, the version's banner disappears.
 
-    A page that needs only a `Room` may set `viewable = True` to offer a view-only link.
+class PageOptions(NamedTuple):
+    """The optional features of a `Page`.
+
+    :param missing_items: lets the shell restore items from an old or daily version. It takes the
+        current state and the other one, and must not modify them. For each item that only the
+        other has, it returns a description for the user and the command that adds the item. If
+        that is None, the user is told to repeat the change. Once nothing is missing, the version's
+        banner disappears.
+    :param viewable: offer a view-only link. The page must then need only a `Room`.
+    :param keeps_refused: see `wraft.web.App`
+    :param checks: see `wraft.core.Node`. `wraft web dev` sets it.
     """
+
+    missing_items: MissingItems | None = None
+    viewable: bool = False
+    keeps_refused: bool = False
+    checks: StateChecks | None = None
+
+
+class Page(Protocol):
+    """A state to replicate, with code that updates the DOM. Most apps use `wraft.web.App`."""
+
+    @property
+    def options(self) -> PageOptions: ...
 
     def make_state(self) -> Any:
         """Return a new, empty state (`wraft.core.State`), the same on every member."""

@@ -30,7 +30,7 @@ from wraft.core import Call
 from wraft.core.errors import RaftError
 from wraft.core.keyvalue import KeyValue
 from wraft.transport.webrtc._browser.connection import BrowserConnection
-from wraft.web.app import FullRoom
+from wraft.web.app import FullRoom, PageOptions
 from wraft.web.elements import JsElement
 
 link_faults = LinkFaults(BrowserConnection)
@@ -38,6 +38,8 @@ link_faults = LinkFaults(BrowserConnection)
 
 class ChaosPage:
     """Shows the number of keys."""
+
+    options = PageOptions()
 
     def __init__(self) -> None:
         export("chaosLinks", {"block": link_faults.block_json})

@@ -23,12 +23,12 @@ import wraft.storage.localstorage
 import wraft.transport.keeper
 import wraft.transport.webrtc._browser
 import wraft.transport.webrtc._transport
-import wraft.web._shell.document
-import wraft.web._shell.member_runner
-import wraft.web._shell.overview
 import wraft.web._shell.page.settings
 import wraft.web._shell.runtime.event_loop
-import wraft.web._shell.viewing
+import wraft.web._shell.session.runner
+import wraft.web._shell.session.viewing
+import wraft.web._shell.ui.document
+import wraft.web._shell.ui.overview
 import wraft.web._view.rendering
 import wraft.web.app
 

@@ -1,4 +1,4 @@
-// Starts Python and the shell (wraft.web._shell.shell), or says why it cannot.
+// Starts Python and the shell (wraft.web._shell.hosts.app_host), or says why it cannot.
 import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
@@ -177,7 +177,7 @@ try {
   const [settings, python, ticker] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
   python.registerJsModule("wraft_view", { mount });
-  const shell = python.pyimport("wraft.web._shell.shell");
+  const shell = python.pyimport("wraft.web._shell.hosts.app_host");
   performance.mark("raft-imports");
   const screens = { showScreen, showError, requestUpdate };
   shell.start(JSON.stringify({ ...config, ...settings }), ticker, screens);

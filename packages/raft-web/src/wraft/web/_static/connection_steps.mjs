@@ -35,7 +35,7 @@ function serverUrls(addresses) {
 // wraft/transport/webrtc/_signalling/addresses.py.
 export const publicAddress = (url) => url.replace(/\/\/[^/?]*@/, "//").replace(/\?.*/, "");
 
-// Like `_token` in wraft/web/_shell/tab.py.
+// Like `_token` in wraft/web/_shell/hosts/tab.py.
 async function getToken(url) {
   if (!url) return "";
   const response = await fetch(url, { cache: "no-store", credentials: "include" });

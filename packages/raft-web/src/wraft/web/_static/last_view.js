@@ -48,7 +48,7 @@
   async function show() {
     const key = keyInAddress();
     const found = bookmark();
-    if (key === "" && found && !chosen()) return; // The overview asks (shell.py).
+    if (key === "" && found && !chosen()) return; // The overview asks (app_host.py).
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
     const empty = document.getElementById("raft-empty-view").content;
     const onlyViews = LINK_TO_VIEW.test(location.hash);

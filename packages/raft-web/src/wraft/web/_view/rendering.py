@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar, get_type_hints
 
 import msgspec
 
+from wraft.web.app import PageOptions
 from wraft.web.html import Child, Element, Node, nodes, with_event
 
 if TYPE_CHECKING:
@@ -34,7 +35,7 @@ class App(Generic[T]):
     :param view: returns the page's elements for `Room.optimistic_state`, which it must not modify.
         It is called after each handler, and whenever the state, the route or the people change.
     :param start: called once in each window, before the first view
-    :param missing_items: see `Page`
+    :param missing_items: see `wraft.web.app.PageOptions`
     :param keeps_refused: let the view show refused changes instead of the shell. They stay in
         `Room.changes`, even across reloads, until you call `Room.discard`.
     """
@@ -147,13 +148,13 @@ class Encoder:
 class _ViewPage:
     """The `Page` of an `App`."""
 
-    viewable = True
     _root: Root
 
     def __init__(self, app: App[Any]) -> None:
         self.make_state = app.make_state
-        self.missing_items = app.missing_items
-        self.keeps_refused = app.keeps_refused
+        self.options = PageOptions(
+            app.missing_items, viewable=True, keeps_refused=app.keeps_refused
+        )
         self._app = app
 
     def mount(self, room: FullRoom[Any], root: JsElement) -> None:

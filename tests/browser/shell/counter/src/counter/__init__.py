@@ -10,7 +10,7 @@ from js import document
 from pyodide.ffi import create_proxy
 
 from wraft.core import Context
-from wraft.web.app import Room
+from wraft.web.app import PageOptions, Room
 from wraft.web.elements import JsElement
 
 
@@ -37,6 +37,8 @@ class Counter(msgspec.Struct):
 
 class CounterPage:
     """Shows the number, buttons that change it, and where in the app one is."""
+
+    options = PageOptions()
 
     def make_state(self) -> Counter:
         return Counter()

@@ -1,1 +1,1 @@
-"""The parts of a page that need no member: its messages, errors, address and settings."""
+"""The address and the settings of a page."""

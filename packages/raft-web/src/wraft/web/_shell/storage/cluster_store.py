@@ -49,13 +49,13 @@ _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
 IDENTITY: Final = "raft-web-person/{app}/{name}"
-"""Who this browser's user is (`wraft.web._shell.identity`)."""
+"""Who this browser's user is (`wraft.web._shell.model.identity`)."""
 LINK_NOTES: Final = "raft-web-link/{app}/{name}"
-"""What is left to do about a new link (`_shell.new_link`)."""
+"""What is left to do about a new link (`_shell.model.link_rotation`)."""
 OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
-"""Followed by a number and a reason: a discarded state (`_shell.copies`)."""
+"""Followed by a number and a reason: a discarded state (`_shell.model.copies`)."""
 DAILY_VERSIONS: Final = "raft-web-daily/{app}/{name}/"
-"""Followed by a Unix time: the state at that time (`_shell.copies`)."""
+"""Followed by a Unix time: the state at that time (`_shell.model.daily_versions`)."""
 _SUBMITTED: Final = "raft-web-submitted/{app}/"
 """Followed by a cluster key: a form that `_static/last_view.js` has yet to pass to the app."""
 _FLUSHED: Final = "raft-web-flushed/{app}/{name}"
@@ -145,6 +145,19 @@ class ClusterStore:
             closer = node.admin.metadata.get(CLOSED)
             is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
             return None if is_continued else node.salvage()[0]
+
+    @asynccontextmanager
+    async def lock(self) -> AsyncIterator[None]:
+        """Lock a cluster whose member is not running, and `recover` it.
+
+        :raises StorageInUse: another tab has it
+        """
+        lock = await localstorage.lock_member(self.app, self.name, self.name)
+        try:
+            await self.recover()
+            yield
+        finally:
+            lock.release()
 
     def item_key(self, item: str) -> str:
         """Return this cluster's key in local storage for one of the patterns above."""
@@ -240,9 +253,20 @@ class ClusterStore:
         return ClusterStore(self.area, self.browser, self.app, key)
 
     def others(self) -> list[ClusterStore]:
-        """Return the other clusters that this browser has opened."""
-        known = _bookmarks(self.area, self.app).values()
-        return [self.with_key(one.key) for one in known if one.key != self.key]
+        """Return the other clusters that this browser has opened, or has typed something for."""
+        keys = {one.key for one in _bookmarks(self.area, self.app).values()}
+        keys.update(_submitted(self.area, self.app).values())
+        return [self.with_key(key) for key in sorted(keys - {self.key})]
+
+    def submitted(self) -> list[str]:
+        """Return the items with what the user has submitted while waiting for the data."""
+        return [item for item, key in _submitted(self.area, self.app).items() if key == self.key]
+
+    def move_submitted(self, new: ClusterStore) -> None:
+        """Leave those items to the app of another cluster, as far as they fit."""
+        for item in self.submitted():
+            if _put(self.area, item.replace(self.key, new.key), self.area.getItem(item)):
+                self.area.removeItem(item)
 
     @property
     def moved_to(self) -> str:
@@ -430,12 +454,15 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
             await delete_cluster(area, browser, app, earlier)
     localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
     await indexeddb.clear(browser, app, name)
-    for key in keys_under(area, _SUBMITTED.format(app=app)):
-        with suppress(ValueError):  # It is for a cluster that has no key yet.
-            if cluster_name(key.split("/")[2]) == name:
-                area.removeItem(key)
-    for key in _keys_of(area, app, name):
-        area.removeItem(key)
+    submitted = [item for item, key in _submitted(area, app).items() if cluster_name(key) == name]
+    for item in *submitted, *_keys_of(area, app, name):
+        area.removeItem(item)
+
+
+def _submitted(area: Area, app: str) -> dict[str, str]:
+    """Return cluster keys by item. A cluster that is about to be created has no key."""
+    items = keys_under(area, _SUBMITTED.format(app=app))
+    return {item: key for item in items if (key := item.split("/")[2])}
 
 
 def _keys_of(area: Area, app: str, name: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""How a cluster's metadata and a saved file list people. See `wraft.web._shell.identity`."""
+"""How a cluster's metadata and a saved file list people. See `wraft.web._shell.model.identity`."""
 
 from collections.abc import Mapping
 from contextlib import suppress

@@ -10,8 +10,8 @@ from hashlib import sha256
 from importlib import resources
 from typing import Any
 
-from wraft.web._shell.page.messages import KIND_NAMES
 from wraft.web._shell.page.urls import NEW
+from wraft.web._shell.ui.messages import KIND_NAMES
 from wraft.web._tools.builder.project import App
 
 PARTS = (

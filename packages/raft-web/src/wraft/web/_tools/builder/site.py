@@ -52,7 +52,7 @@ from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 
 _PRELOADED: Final = "wraft.web._shell.preloaded"
 _SHELL_IMPORTS: Final = (
-    f"import {_PRELOADED}, wraft.web._shell.shell",
+    f"import {_PRELOADED}, wraft.web._shell.hosts.app_host",
     # Functions import these.
     "import segno, wraft.transport.webrtc._browser.mqtt",
     # anyio imports each of its parts at the first use.
@@ -375,7 +375,7 @@ _GUEST_FILES: Final = (
     "ticker.js",
     "view.mjs",
 )
-"""The files that `wraft.web._shell.guest` reads."""
+"""The files that `wraft.web._shell.hosts.embedded_host` reads."""
 
 
 def bundle(packages: Sequence[str], out: Path, say: Say) -> None:

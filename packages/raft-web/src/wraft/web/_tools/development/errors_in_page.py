@@ -81,6 +81,6 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
 
     releases_of(type(page.make_state())).is_draft = True
     checks = StateChecks(lambda error: _report("nondeterminism", str(error)), on_failed=on_failed)
-    page.checks, page.mount = checks, mount_watched
+    page.options, page.mount = page.options._replace(checks=checks), mount_watched
     check_unchanged()
     return page

@@ -21,22 +21,24 @@ from wraft.transport.common.unstable.cluster_key import kind_of
 from wraft.transport.keeper import Unsupported, view_key_of
 from wraft.transport.keeper.unstable import Platform
 from wraft.web import html as h
-from wraft.web._shell.page.messages import KIND_NAMES, button, dialog, error_text, line
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
-from wraft.web._shell.saving import CHANGING_KIND
+from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line
+from wraft.web._shell.ui.saving import CHANGING_KIND
 
 if TYPE_CHECKING:
     from wraft.core import Status
-    from wraft.web._shell.document import Document
-    from wraft.web._shell.keeping import Keeping
-    from wraft.web._shell.new_link import NewLink
+    from wraft.web._shell.model.keeping import Keeping
+    from wraft.web._shell.model.link_rotation import LinkRotation
     from wraft.web._shell.page.settings import Settings
-    from wraft.web._shell.screen import Facts
+    from wraft.web._shell.ui.document import Document
+    from wraft.web._shell.ui.new_link import NewLinkDialog
+    from wraft.web._shell.ui.screen import Facts
 
 _CHANGE_TO: Final = {
     Kind.DEVICES: "Keep it only on our devices",
-    Kind.KEPT: "Store it on the server, encrypted",
+    Kind.KEPT: "Get a link that always works",
 }
+_IS_NEW: Final = "This link is new. If you have sent the old one, send this to everybody again."
 
 _COPIED_TIME: Final = 1.5  # seconds
 
@@ -65,13 +67,16 @@ class Invitation:
         document: Document,
         key: str,
         keeping: Keeping | None,
-        new_link: NewLink,
+        rotation: LinkRotation,
+        new_link: NewLinkDialog,
+        *,
         platform: Platform | None,
     ) -> None:
         self._document = document
         self._noun = document.settings.noun
         self._key = key
         self._keeping = keeping
+        self._rotation = rotation
         self._new_link = new_link
         self._is_open = False
         self._access = "edit"
@@ -95,13 +100,30 @@ class Invitation:
         asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
 
     def close(self) -> None:
+        if self._is_open:
+            self._rotation.note(is_new=False)
         self._is_open = False
 
-    def view(self, facts: Facts, *, is_owner: bool) -> h.Element:
-        content = self._is_open and self._content(facts, is_owner=is_owner)
+    def view(self, facts: Facts) -> h.Element:
+        asks = facts.is_owner and self._rotation.is_kind_undecided and not facts.is_changing_kind
+        content = self._is_open and (self._question() if asks else self._content(facts))
         return dialog("invite", content, self.close)
 
-    def _content(self, facts: Facts, *, is_owner: bool) -> h.Child:
+    def _question(self) -> h.Child:
+        """Ask for the kind before any link is sent, because changing it replaces the link."""
+        yes = partial(self._new_link.change_kind, Kind.KEPT)
+        no = partial(self._rotation.note, is_kind_chosen=True)
+        return (
+            h.h2("Should the link work while this page is closed?", id="raft-invite"),
+            h.p(button("Yes, always", "choose-kept", yes, "primary answer", autofocus=True)),
+            h.p("This site stores an encrypted copy, which it cannot read.", class_="quiet"),
+            h.p(button("No, only on our devices", "choose-devices", no, "answer")),
+            h.p(f"You must have the {self._noun} open at the same time.", class_="quiet"),
+            self._other_windows(),
+            h.p(button("Not now", "close-invite", self.close, ""), class_="buttons"),
+        )
+
+    def _content(self, facts: Facts) -> h.Child:
         status, error = facts.status, facts.connection_error
         keeping, title = self._keeping, self._document.data_title
         if len(title) > _MAX_TITLE:
@@ -112,16 +134,18 @@ class Invitation:
         is_busy = facts.is_changing_kind or not (keeping is None or keeping.is_ready)
         is_ready = not (is_cut_off or is_busy or status.closed)
         has_link = self._access == "edit" or bool(status.keepers)  # Viewers read from the keepers.
-        progress = "" if keeping is None else keeping.progress(status)
+        progress = "" if keeping is None else _progress(keeping, status, self._noun)
         if facts.is_changing_kind:
             progress = CHANGING_KIND.message
         state = line("keeping-state", progress, "quiet", "status")
+        may_move = facts.is_owner and not (status.error or facts.replacement)
         is_stored = is_ready and bool(status.keepers)
         code = self._codes.get(self._access)
         ways = (
             has_link and self._link("" if status.keepers else error),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
+            may_move and has_keepers and keeping is None and self._change_kind(Kind.KEPT),
             has_link
             and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
             self._access == "edit" and self._other_windows(),
@@ -131,13 +155,14 @@ class Invitation:
         options = h.details(
             h.summary("Options", shows_kind and (" · ", kind), data_testid="invite-options"),
             is_stored and state,
-            is_owner and not (status.error or facts.replacement) and self._moves(facts),
+            may_move and self._moves(),
             is_ready and self._access == "edit" and self._process(status),
-            is_ready and self._owner_link(is_owner=is_owner),
+            is_ready and self._owner_link(is_owner=facts.is_owner),
             key="options",
         )
         return (
             h.h2(heading, id="raft-invite"),
+            self._rotation.notes.is_new and line("link-is-new", _IS_NEW, "together", "status"),
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
             h.div(ways, hidden=not is_ready),
@@ -145,20 +170,19 @@ class Invitation:
             h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
         )
 
-    def _moves(self, facts: Facts) -> h.Element:
-        """Offer a link of the other kind, and a new one of the same kind."""
-        other = Kind.DEVICES if kind_of(self._key) is Kind.KEPT else Kind.KEPT
-        change = partial(self._new_link.change_kind, other)
-        can_change = bool(self._document.settings.keepers) and not facts.is_changing_kind
+    def _moves(self) -> h.Element:
         return h.p(
-            can_change and button(_CHANGE_TO[other], "change-kind", change),
+            self._keeping is not None and self._change_kind(Kind.DEVICES),
             button("Make a new link…", "new-link", self._ask_for_new_link),
             class_="actions",
         )
 
+    def _change_kind(self, kind: Kind) -> h.Element:
+        return button(_CHANGE_TO[kind], "change-kind", partial(self._new_link.change_kind, kind))
+
     def _ask_for_new_link(self) -> None:
         self.close()
-        self._new_link.open_dialog()
+        self._new_link.open()
 
     def _access_choice(self) -> h.Element:
         radio = partial(h.input, type="radio", name="link", on_change=self._choose)
@@ -308,6 +332,20 @@ class Invitation:
         link = document.js_object(title=document.title, url=self._urls[self._access])
         with suppress(Exception):  # JsException exists only inside Pyodide.
             await document.window.navigator.share(link)
+
+
+def _progress(keeping: Keeping, status: Status, noun: str) -> str:
+    """Say whether the keepers have their copies, and for how long."""
+    keepers = keeping.transport.keepers
+    if not keeping.is_ready:
+        return "Storing the encrypted copy…"
+    if not status.keepers:
+        failure = f"The last attempt failed: {error_text(keeping.error)}. " if keeping.error else ""
+        why = next((f"{one.error} " for one in keepers if one.error), failure)
+        return f"The server has no copy yet. {why}This page keeps trying to store one."
+    days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
+    unused = f"if nobody opens the edit link for {days} days"
+    return f"The server deletes its copy of the {noun} {unused}." if days else ""
 
 
 def keep_command(

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager, closing, suppress
 from enum import Enum, auto
 from functools import partial
 from typing import Any, Final
@@ -21,12 +21,12 @@ from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import ConnectionSettings, Durability, ViewKey
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
 from wraft.transport.webrtc.browser import BrowserTransport
-from wraft.web._shell.document import Document
-from wraft.web._shell.member_runner import MemberRunner
 from wraft.web._shell.page.urls import introducer_urls
-from wraft.web._shell.session import Session
+from wraft.web._shell.session.presenter import Presenter
+from wraft.web._shell.session.runner import MemberRunner
+from wraft.web._shell.session.viewing import Viewing
 from wraft.web._shell.storage.cluster_store import Bookmark, ClusterStore, last_bookmark
-from wraft.web._shell.viewing import Viewing
+from wraft.web._shell.ui.document import Document
 from wraft.web.app import Page
 
 POLL_INTERVAL: Final = 1.0  # seconds
@@ -80,9 +80,9 @@ class Tab:
         self._next_poll: asyncio.TimerHandle
 
     @property
-    def session(self) -> Session | None:
-        """The member's session, while one is running."""
-        return None if self.runner is None else self.runner.session
+    def presenter(self) -> Presenter | None:
+        """Exists while a member is running."""
+        return None if self.runner is None else self.runner.presenter
 
     def open(self, *, on_poll: Callable[[], None] = lambda: None) -> None:
         """Listen to the page's events.
@@ -120,12 +120,11 @@ class Tab:
         :raises StorageInUse: another tab runs the member
         """
         store = self.store(key)
-        self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab)
+        self.other_tabs = OtherTabs(store, self._leave_to_other_tab)
         # Lock the cluster before looking for a journal. Otherwise two tabs that open concurrently
         # would both find none, and both create one.
         if take_over:
-            # Each tab has a cache of local storage, so a thawed one could overwrite that journal.
-            lock = await self.other_tabs.take_over(steal=store.durability is Durability.DISK)
+            lock = await self.other_tabs.take_over()
         else:
             lock = await self.other_tabs.lock()
         try:
@@ -137,6 +136,7 @@ class Tab:
                 route,
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
+                evict=_evict,
                 platform=BrowserPlatform(),
             )
             running = asyncio.ensure_future(self.runner.run(bootstrap=bootstrap, entered=entered))
@@ -173,8 +173,8 @@ class Tab:
         running.cancel()
 
     def _poll(self) -> None:
-        if self.session is not None:
-            self.session.poll()
+        if self.presenter is not None:
+            self.presenter.poll()
             self._on_poll()
         if self.viewing is not None:
             self.viewing.poll()
@@ -217,13 +217,14 @@ _INTERVAL: Final = 0.1
 class OtherTabs:
     """Hands a cluster over between this browser's tabs, since only one may run its member.
 
-    :param name: the cluster name
     :param release: called when another tab wants to take over; must stop the member and unlock
     """
 
-    def __init__(self, app: str, name: str, release: Callable[[], None]) -> None:
-        self._names = (app, name, name)  # those of a member with the cluster name
-        self._channel = BroadcastChannel.new(f"raft-web/{app}/{name}")
+    def __init__(self, store: ClusterStore, release: Callable[[], None]) -> None:
+        self._names = (store.app, store.name, store.name)  # like a member with the cluster name
+        # Each tab has a cache of local storage, so a thawed one could overwrite a journal there.
+        self._may_steal = store.durability is Durability.DISK
+        self._channel = BroadcastChannel.new(f"raft-web/{store.app}/{store.name}")
         self._listeners = Listeners()
         self._listeners.add(self._channel, "message", lambda _event: release())
 
@@ -235,23 +236,27 @@ class OtherTabs:
         # A lock that was just released is free a moment later.
         return await _lock_soon(self._names, attempts=2) or await lock_member(*self._names)
 
-    async def take_over(self, *, steal: bool) -> MemberLock:
+    async def take_over(self) -> MemberLock:
         """Lock the cluster for this tab. If another tab has it, ask that one to stop.
 
-        :param steal: take the lock from a tab that does not stop, for example a frozen one
-        :raises StorageInUse: the other tab does not stop, and `steal` is false
+        :raises StorageInUse: it does not stop, for example if frozen, and stealing is not safe
         """
-        for _ in range(_ATTEMPTS_BEFORE_STEALING if steal else _ATTEMPTS):
+        for _ in range(_ATTEMPTS_BEFORE_STEALING if self._may_steal else _ATTEMPTS):
             with suppress(StorageInUse):
                 return await lock_member(*self._names)
             self._channel.postMessage(_RELEASE)
             await asyncio.sleep(_INTERVAL)
-        return await lock_member(*self._names, steal=steal)
+        return await lock_member(*self._names, steal=self._may_steal)
 
     def close(self) -> None:
         """Stop listening to the other tabs."""
         self._channel.close()
         self._listeners.clear()
+
+
+async def _evict(store: ClusterStore) -> None:
+    with closing(OtherTabs(store, lambda: None)) as tabs:
+        (await tabs.take_over()).release()
 
 
 @asynccontextmanager

@@ -8,7 +8,7 @@ from math import inf
 from typing import Any, Final
 
 from wraft.core import Node, RaftError, Status
-from wraft.web._shell.document import Document
+from wraft.web._shell.model.scheduler import Scheduler
 
 _PROBES: Final = 3  # All must agree, so that jitter moves nothing.
 _FACTOR: Final = 6  # On equal lines, the path through the leader is 3 times as long.
@@ -20,8 +20,8 @@ _FIRST_BACKOFF: Final = 30.0  # It doubles, in case the leader's line was not th
 class LeaderPlacement:
     """Compares a read, which travels like a write, with a `ping` that goes to the keepers."""
 
-    def __init__(self, document: Document, node: Node[Any], ping: Callable[[], Any]) -> None:
-        self._document, self._node, self._ping = document, node, ping
+    def __init__(self, scheduler: Scheduler, node: Node[Any], ping: Callable[[], Any]) -> None:
+        self._scheduler, self._node, self._ping = scheduler, node, ping
         self._next_probe, self._backoff = 0.0, _FIRST_BACKOFF
 
     def poll(self, status: Status) -> None:
@@ -29,7 +29,7 @@ class LeaderPlacement:
         follows = status.leader not in (None, status.node_id)
         if status.keepers and follows and time.monotonic() >= self._next_probe:
             self._next_probe = inf
-            self._document.spawn(self._attempt(status.term))
+            self._scheduler.spawn(self._attempt(status.term))
 
     async def _attempt(self, term: int) -> None:
         node, pause = self._node, _PROBE_INTERVAL
@@ -38,7 +38,7 @@ class LeaderPlacement:
                 read = node.read(lambda _: None)
                 detour, direct = await asyncio.gather(_time(read), _time(self._ping()))
                 is_nearer = detour > _FACTOR * direct + _NOTICEABLE
-                if not is_nearer or node.status().term != term or self._document.is_hidden():
+                if not is_nearer or node.status().term != term or self._scheduler.is_hidden():
                     break
             else:
                 pause, self._backoff = self._backoff, 2 * self._backoff

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from wraft.core import RaftError
 from wraft.core.errors import StorageInUse
-from wraft.web._shell.page.errors import ErrorScreen, Update, error_screen
-from wraft.web._shell.page.messages import ConfirmDialog, MessageBar, error_text
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.storage_manager import StorageManager
+from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
+from wraft.web._shell.ui.messages import ConfirmDialog, MessageBar, error_text
 from wraft.web._view.rendering import Root
 
 if TYPE_CHECKING:
@@ -76,9 +76,9 @@ class Document:
         # Separate, so that a command draws only the app.
         self._shell_drawing = DrawScheduler(self._draw_shell, self.is_hidden, loop)
         self._app_drawing = DrawScheduler(self._draw_app, self.is_hidden, loop)
-        self.redraw = self._shell_drawing.request
+        self.redraw: Callable[[], None] = self._shell_drawing.request
         """Draws the bar and the opening screen soon."""
-        self.refresh_app = self._app_drawing.request
+        self.refresh_app: Callable[[], None] = self._app_drawing.request
         """Draws the app soon."""
         self.cancel_refresh = self._app_drawing.cancel
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from wraft.core import errors, is_keeper
 from wraft.web import html as h
-from wraft.web._shell.page.messages import Message, Question, button, error_text
+from wraft.web._shell.ui.messages import Message, Question, button, error_text
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status

@@ -17,20 +17,20 @@ from wraft.core.unstable import Contents, Timeline
 from wraft.storage.localstorage import Area
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
-from wraft.web._shell.bar import opening_view
-from wraft.web._shell.copies import DailyVersions
-from wraft.web._shell.identity import Directory
-from wraft.web._shell.page.errors import ErrorScreen, outdated_notice
-from wraft.web._shell.screen import STUCK_AFTER, Opening
+from wraft.web._shell.model.daily_versions import DailyVersions
+from wraft.web._shell.model.identity import Directory
+from wraft.web._shell.session.room import BaseRoom
 from wraft.web._shell.storage.data_file import decode_file, encode_file
-from wraft.web._shell.window_member import BaseRoom
+from wraft.web._shell.ui.bar import opening_view
+from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice
+from wraft.web._shell.ui.screen import STUCK_AFTER, Opening
 from wraft.web.app import Commands, Person
 
 if TYPE_CHECKING:
     from wraft.transport.common import ViewKey
     from wraft.transport.keeper import Token
     from wraft.transport.keeper.unstable import Platform
-    from wraft.web._shell.document import Document
+    from wraft.web._shell.ui.document import Document
     from wraft.web.app import FullRoom, Page
 
 _log = logging.getLogger("wraft.web")

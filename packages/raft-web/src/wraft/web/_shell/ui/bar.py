@@ -3,9 +3,9 @@
 from collections.abc import Callable, Sequence
 
 from wraft.web import html as h
-from wraft.web._shell.page.messages import button
-from wraft.web._shell.saving import Saving
-from wraft.web._shell.screen import Banner, Opening
+from wraft.web._shell.ui.messages import button
+from wraft.web._shell.ui.saving import Saving
+from wraft.web._shell.ui.screen import Banner, Opening
 
 Actions = dict[str, Callable[[], object]]
 """The handlers of `Banner.buttons`."""
@@ -44,11 +44,13 @@ def bar_view(saving: Saving, menu: h.Child, *controls: h.Child) -> h.Element:
 
 def opening_view(opening: Opening | None, noun: str) -> h.Child:
     """Return the screen that explains the wait for the data."""
-    advice = "Keep this page open, and ask the sender of the link to open it, too."
-    return opening and (
+    if opening is None:
+        return None
+    name = "needs-sender" if opening.needs_sender else "request"
+    return (
         h.p(opening.message, role="status", data_testid="opening"),
+        opening.request and h.p(h.b(opening.request), data_testid=name),
         opening.links_to_check and h.p(_why(), class_="buttons"),
-        opening.needs_sender and h.p(advice, data_testid="needs-sender"),
         opening.may_last and h.p(h.a(f"Your {noun}s", href="#overview"), class_="buttons"),
     )
 

@@ -1,8 +1,4 @@
-"""Offers a forced recovery after the majority is lost.
-
-The user is first told what may be lost. `_shell.session` then forces a new cluster from this
-member's journal.
-"""
+"""Offers a forced recovery after the majority is lost, and says what may be lost."""
 
 from __future__ import annotations
 
@@ -12,9 +8,9 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from wraft.core import is_keeper
 from wraft.core.unstable import term_text
 from wraft.web import html as h
-from wraft.web._shell.dialogs.members import title_of
-from wraft.web._shell.lost_majority import is_member
-from wraft.web._shell.page.messages import Question
+from wraft.web._shell.model.lost_majority import is_member
+from wraft.web._shell.ui.members import title_of
+from wraft.web._shell.ui.messages import Question
 
 if TYPE_CHECKING:
     from wraft.core import Status

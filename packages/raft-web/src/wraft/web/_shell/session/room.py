@@ -11,18 +11,19 @@ from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
 from wraft.core.unstable import Guess
-from wraft.web._shell.page.errors import failed_write, obsolete_change
+from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
-from wraft.web._shell.presence import MARK, PeopleBar
+from wraft.web._shell.ui.errors import failed_write, obsolete_change
+from wraft.web._shell.ui.people import PeopleBar
 from wraft.web._view.optimistic import OptimisticState, copy_contents
 from wraft.web.app import Commands, L
 
 if TYPE_CHECKING:
     from wraft.core import QueuedCommand
     from wraft.core.unstable import Contents
-    from wraft.web._shell.document import Document
-    from wraft.web._shell.identity import Identity
+    from wraft.web._shell.model.identity import Identity
     from wraft.web._shell.storage.cluster_store import ClusterStore
+    from wraft.web._shell.ui.document import Document
     from wraft.web.app import Change, Person
     from wraft.web.internals import Internals
 
@@ -85,7 +86,7 @@ class BaseRoom:
         self.refresh()
 
 
-class WindowMember(BaseRoom):
+class MemberRoom(BaseRoom):
     """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
 
     :param keeps_refused: the app shows refused changes, and discards them
@@ -117,7 +118,8 @@ class WindowMember(BaseRoom):
         """The message about the last refused change, or ""; None before the first change."""
         self.do: Any = Commands(type(node.state), self.propose)
         self.internals = internals
-        self.presence = PeopleBar(document, node, store, identity)
+        self.presence = Presence(document, node, store, identity)
+        self.people_bar = PeopleBar(document, self.presence)
         self.pending = PendingChanges(document, lambda: node.queued)
         self.discard: Callable[..., None] = node.discard
         self.submit = node.submit  # no method in between: it is called very often
@@ -257,7 +259,7 @@ class WindowMember(BaseRoom):
 
     async def ask_name(self) -> bool:
         if not self.me.has_name:
-            await self.presence.ask_name()
+            await self.people_bar.ask_name()
         return self.me.has_name
 
     def set_activity(self, activity: str) -> None:

@@ -11,23 +11,23 @@ from typing import TYPE_CHECKING, Any, Final
 from wraft.core.unstable import describe_fault_tolerance, term_text
 from wraft.transport.common import Durability
 from wraft.web import html as h
-from wraft.web._shell.bar import Actions
-from wraft.web._shell.dialogs.members import (
+from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
+from wraft.web._shell.storage.storage_manager import StorageEstimate
+from wraft.web._shell.ui.bar import Actions
+from wraft.web._shell.ui.members import (
     MemberAction,
     change_member,
     member_list,
     member_question,
 )
-from wraft.web._shell.dialogs.recovery import describe_offer, new_cluster_question
-from wraft.web._shell.lost_majority import MajorityWatch, needs_new_cluster
-from wraft.web._shell.page.messages import Question, button, size_text
-from wraft.web._shell.storage.storage_manager import StorageEstimate
+from wraft.web._shell.ui.messages import Question, button, size_text
+from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.transport.webrtc import IntroducerStatus
     from wraft.transport.webrtc.browser import BrowserTransport
-    from wraft.web._shell.document import Document
+    from wraft.web._shell.ui.document import Document
     from wraft.web.internals import Internals
 
 STORAGE_INTERVAL: Final = 30.0
@@ -86,7 +86,7 @@ class Menu:
         local_space: Callable[[], int | None],
         with_names: Callable[[str], str],
         keep_copy: Callable[[], bool],
-        on_removed: Callable[[], None],
+        on_removed: Callable[[], object],
     ) -> None:
         self.is_open = False
         self.majority = MajorityWatch(node.admin.survey_logs)

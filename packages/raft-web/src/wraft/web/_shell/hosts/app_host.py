@@ -1,4 +1,4 @@
-"""The page shell: opens what the address asks for, and handles the page's events."""
+"""The host of a built page: opens what the address asks for, and handles the page's events."""
 
 from __future__ import annotations
 
@@ -16,10 +16,9 @@ from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common import JsonDecoder
 from wraft.transport.common.unstable.cluster_key import LINK_QUERY
-from wraft.web._shell.document import Document
-from wraft.web._shell.identity import make_owner
-from wraft.web._shell.overview import Overview
-from wraft.web._shell.page.errors import STOPPED, error_screen, moved_screen
+from wraft.web._shell.hosts.tab import Ending, Tab, last_used
+from wraft.web._shell.model.identity import make_owner
+from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.page.urls import (
     OVERVIEW,
@@ -29,7 +28,9 @@ from wraft.web._shell.page.urls import (
     repair_link,
 )
 from wraft.web._shell.runtime.pyodide_event_loop import install
-from wraft.web._shell.tab import Ending, Tab, last_used
+from wraft.web._shell.ui.document import Document
+from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
+from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import Page
 from wraft.web.elements import listen
 
@@ -49,10 +50,10 @@ def start(settings: str, ticker: Any, screens: Any) -> None:
         screens.showError(*error_screen(InvalidConfig(str(error)), ""))
         return
     loop.use_ticker(ticker, window.document)
-    Shell(Document(known, window, screens)).begin()
+    AppHost(Document(known, window, screens)).begin()
 
 
-class Shell:
+class AppHost:
     """Decides which screen is shown, and follows the page's address."""
 
     def __init__(self, document: Document) -> None:
@@ -92,7 +93,8 @@ class Shell:
         elif fragment.overview:
             await self._show_overview()
         elif fragment.new is not None:
-            await self._enter(self._settings.new_key(fragment.new), bootstrap=True, is_visit=True)
+            choose_kind(self._tab.store(key := self._settings.new_key(fragment.new)))
+            await self._enter(key, bootstrap=True, is_visit=True)
         else:
             await self._open_last()
 

@@ -12,7 +12,7 @@ from wraft.core.errors import UnsupportedVersion
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status
-    from wraft.web._shell.document import Document
+    from wraft.web._shell.model.scheduler import Scheduler
 
 _log = logging.getLogger("wraft.web")
 
@@ -45,14 +45,14 @@ class BorrowedState:
 
     def __init__(
         self,
-        document: Document,
+        scheduler: Scheduler,
         admin: Admin,
         make_state: Callable[[], Any],
         changed: Callable[[Any], None],
     ) -> None:
         self.error: UnsupportedVersion | None = None
         """Why this page cannot read the newest state that it has received."""
-        self._document = document
+        self._scheduler = scheduler
         self._admin = admin
         self._make_state = make_state
         self._changed = changed
@@ -70,7 +70,7 @@ class BorrowedState:
         for peer in sorted({*status.connected} - {*self._asked, *status.peers.other_clusters}):
             if not is_keeper(peer):
                 self._asked.add(peer)
-                self._document.spawn(self._fetch(peer))
+                self._scheduler.spawn(self._fetch(peer))
 
     async def _fetch(self, peer: str) -> None:
         state = self._make_state()

@@ -19,14 +19,14 @@ from pyodide.code import run_js
 
 from wraft.core import Stopped
 from wraft.transport.common.unstable.cluster_key import LINK_QUERY, parse_invitation
-from wraft.web._shell.document import Document, Region
-from wraft.web._shell.page.errors import error_screen, moved_screen
+from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
 from wraft.web._shell.storage.cluster_store import delete_cluster
-from wraft.web._shell.tab import Ending, Tab, last_used
+from wraft.web._shell.ui.document import Document, Region
+from wraft.web._shell.ui.errors import error_screen, moved_screen
 from wraft.web._view.rendering import App
-from wraft.web.app import CannotJoin
+from wraft.web.app import CannotJoin, PageOptions
 from wraft.web.elements import make
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ _RESERVE_SPACE: Final = """(host, foot) => new ResizeObserver(() => {
 }).observe(foot)"""
 
 
-class Guest:
+class EmbeddedHost:
     """A `wraft.web.JoinedRoom`. Other attributes are delegated to the running member's room."""
 
     def __init__(
@@ -54,7 +54,7 @@ class Guest:
         self._make_state = make_state
         self._settings = settings
         self._has_bar = bar
-        self._document = _GuestDocument(settings, window)
+        self._document = _EmbeddedDocument(settings, window)
         _prepare_loop(self._document, fast=fast_loop)
         self._tab = Tab(self._document)
         self._messages = self._document.messages
@@ -92,7 +92,7 @@ class Guest:
                 key = last.key if last and last.used else None  # There is no overview to ask in.
                 create = key is None
             self.key = key or self._settings.new_key()
-            page: Any = _GuestPage(self._make_state, self._mount, self._refresh)
+            page: Any = _EmbeddedPage(self._make_state, self._mount, self._refresh)
             run = partial(self._tab.run, page, entered=lambda: None)
             self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
             try:
@@ -213,12 +213,12 @@ class Guest:
         return await self._room.confirm(question, yes)
 
     async def keep(self) -> None:
-        session = self._tab.session
-        if session is None:
+        presenter = self._tab.presenter
+        if presenter is None:
             raise Stopped(self.error)
-        if session.keeping is None:
+        if presenter.keeping is None:
             raise ValueError("This room is devices-only. Create one with join(..., keepers=[...])")
-        await session.keeping.keep()
+        await presenter.keeping.keep()
 
     # --- events ---------------------------------------------------------------------------------
 
@@ -235,8 +235,8 @@ class Guest:
     def _read_screen(self) -> bool:
         """Copy the bar's messages, and return whether they have changed."""
         before = self.saving, self.error
-        if self._tab.session is not None:
-            screen = self._tab.session.screen()
+        if self._tab.presenter is not None:
+            screen = self._tab.presenter.screen()
             self.saving, self.error = "" if screen.opening else screen.saving.text, screen.error
         return before != (self.saving, self.error)
 
@@ -273,15 +273,16 @@ class Guest:
             self._tab.runner.stop()
 
 
-class _GuestPage(NamedTuple):
+class _EmbeddedPage(NamedTuple):
     """A `wraft.web.app.Page` that draws nothing itself."""
 
     make_state: Callable[[], Any]
     mount: Callable[[FullRoom[Any], JsElement], None]
     refresh: Callable[[], None]
+    options: PageOptions = PageOptions()
 
 
-class _GuestDocument(Document):
+class _EmbeddedDocument(Document):
     """The bar's regions in a shadow tree. There are no screens, as the shell does not own the page.
 
     Nothing is drawn before `attach`.
@@ -349,7 +350,7 @@ def _invitation_in_address() -> str | None:
     return fragment.key
 
 
-def _prepare_loop(document: _GuestDocument, *, fast: bool) -> None:
+def _prepare_loop(document: _EmbeddedDocument, *, fast: bool) -> None:
     loop = asyncio.get_running_loop()
     if isinstance(loop, FastWebLoop):
         return

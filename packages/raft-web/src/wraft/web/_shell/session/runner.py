@@ -13,30 +13,28 @@ from wraft.core import Config, Node, name_of
 from wraft.core.errors import StorageFailed, StorageInUse
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_member_id
-from wraft.web._shell.copies import Copies
-from wraft.web._shell.identity import Identity
-from wraft.web._shell.network import Network
-from wraft.web._shell.session import Session
+from wraft.web._shell.model.copies import Copies
+from wraft.web._shell.model.identity import Identity
+from wraft.web._shell.session.network import Network
+from wraft.web._shell.session.presenter import Presenter
+from wraft.web._shell.session.room import MemberRoom
 from wraft.web._shell.storage.cluster_store import PendingChangeStore
-from wraft.web._shell.window_member import WindowMember
+from wraft.web._shell.ui.copies import CopyDialogs
+from wraft.web._shell.ui.errors import NO_SPACE
 from wraft.web.internals import Internals
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.keeper.unstable import Platform
     from wraft.transport.webrtc.browser import BrowserTransport
-    from wraft.web._shell.document import Document
     from wraft.web._shell.storage.cluster_store import ClusterStore
+    from wraft.web._shell.ui.document import Document
     from wraft.web.app import Page
 
 _WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
 _YIELD_DELAY: Final = 1.0
 """Seconds before stopping for a newer incarnation. A tab that thaws may hear of one from a peer
 before it learns that another tab has taken over, and must not mistake that tab for a clone."""
-_NO_SPACE: Final = (
-    "This browser has no space for your latest changes. Only this tab has them: do not close it "
-    "until they are saved."
-)
 
 
 class MemberRunner:
@@ -47,6 +45,7 @@ class MemberRunner:
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
+    :param evict: stops the member of a cluster in another tab
     :param platform: derives the view-only link; without it there is none
     """
 
@@ -59,17 +58,21 @@ class MemberRunner:
         *,
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
+        evict: Callable[[ClusterStore], Awaitable[None]],
         platform: Platform | None = None,
     ) -> None:
         self.route = route
         self.store = store
-        self.session: Session | None = None
+        self.presenter: Presenter | None = None
         """Exists while the member runs."""
         self._document = document
         self._page = page
         self._connect = partial(Network, document, store.key, connect, connect_keepers)
-        self._platform = platform if getattr(page, "viewable", False) else None
-        self._copies = Copies(document, store, page.make_state)
+        self._platform = platform if page.options.viewable else None
+        self._evict = evict
+        missing, draw = page.options.missing_items, partial(document.draw, "old-version")
+        self._copies = Copies(document, store, page.make_state, missing, draw)
+        self._copy_dialogs = CopyDialogs(document, self._copies)
         self._storage_loss: Exception | None = None
         self._on_close: list[Callable[[], object]] = []
         self._stop = asyncio.Event()
@@ -86,26 +89,27 @@ class MemberRunner:
         """
         store = self.store
         await store.recover()
-        self._copies.draw()  # also if the member cannot start
+        self._copy_dialogs.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
-        session = await self._assemble(member, bootstrap=bootstrap)
-        async with session.node as node:
+        presenter = await self._assemble(member, bootstrap=bootstrap)
+        async with presenter.node as node:
             if bootstrap and not node.status().voters:  # It has waited for this cluster before.
                 node.admin.bootstrap()
             entered()
-            self.session, session.room.route = session, self.route  # It may have changed meanwhile.
+            self.presenter = presenter
+            presenter.room.route = self.route  # It may have changed meanwhile.
             self._stop_if_storage_lost()
-            session.open(is_new=bootstrap)
+            presenter.open(is_new=bootstrap)
             try:
                 await self._stop.wait()
             finally:
-                session.close()
-                self.session = None
+                presenter.close()
+                self.presenter = None
         if self._after_stop is not None:
             await self._after_stop()
         return self._after_stop is not None
 
-    async def _assemble(self, member: str, *, bootstrap: bool) -> Session:
+    async def _assemble(self, member: str, *, bootstrap: bool) -> Presenter:
         """Make the node, and the parts below and above it."""
         document, page, store = self._document, self._page, self.store
         priority = await voter_priority(document.window)
@@ -139,7 +143,7 @@ class MemberRunner:
                 store, document.window.sessionStorage, self._on_fragile_changes
             ),
             keep_corrupt=lambda _: self._copies.keep_corrupt(node.contents),
-            checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
+            checks=page.options.checks,
         )
         internals = Internals(
             node,
@@ -149,22 +153,24 @@ class MemberRunner:
             durability=store.durability,
             stop=self.stop,
         )
-        room = WindowMember(
+        room = MemberRoom(
             document,
             node,
             store,
             self.route,
             internals,
             identity=Identity(store, is_creator=bootstrap),
-            keeps_refused=getattr(page, "keeps_refused", False),
+            keeps_refused=page.options.keeps_refused,
         )
-        return Session(
+        return Presenter(
             document,
             page,
             node,
             room,
             network,
             copies=self._copies,
+            copy_dialogs=self._copy_dialogs,
+            evict=self._evict,
             restart=self._restart_after,
             platform=self._platform,
         )
@@ -173,9 +179,9 @@ class MemberRunner:
 
     def on_page_close(self) -> None:
         """The page is being closed: tell the other members immediately."""
-        if self.session is not None:
-            self.session.room.presence.people.leave()
-            self.session.node.admin.step_down()
+        if self.presenter is not None:
+            self.presenter.room.presence.people.leave()
+            self.presenter.node.admin.step_down()
         for step in self._on_close:
             step()
 
@@ -183,8 +189,8 @@ class MemberRunner:
         """Another tab runs the member now: send and store nothing more."""
         for step in self._on_close:
             step()
-        if self.session is not None:
-            self.session.node.halt(StorageInUse("another tab has taken over"))
+        if self.presenter is not None:
+            self.presenter.node.halt(StorageInUse("another tab has taken over"))
 
     def stop(self) -> None:
         """Stop the member cleanly, so that `run` returns."""
@@ -193,16 +199,16 @@ class MemberRunner:
     def set_route(self, route: str) -> None:
         """The route in the URL has changed."""
         self.route = route
-        if self.session is not None:
-            self.session.room.route = route
+        if self.presenter is not None:
+            self.presenter.room.route = route
             self._document.refresh_app()
 
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
-        self._document.messages.dismiss(_NO_SPACE)
+        self._document.messages.dismiss(NO_SPACE)
         if exist:
-            self._document.messages.show(_NO_SPACE)
+            self._document.messages.show(NO_SPACE)
 
     def _on_storage_lost(self, error: Exception) -> None:
         """The browser deleted the journal. The member's promises are gone, so it must stop."""
@@ -210,8 +216,8 @@ class MemberRunner:
         self._stop_if_storage_lost()
 
     def _stop_if_storage_lost(self) -> None:
-        if self._storage_loss is not None and self.session is not None:
-            self.session.node.halt(StorageFailed(str(self._storage_loss)))
+        if self._storage_loss is not None and self.presenter is not None:
+            self.presenter.node.halt(StorageFailed(str(self._storage_loss)))
 
     def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:
         self._after_stop = self._after_stop or work  # The first decision counts.

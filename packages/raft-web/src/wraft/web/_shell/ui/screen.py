@@ -1,6 +1,6 @@
 """Decides what a member's page tells the user and offers, from plain facts and without I/O.
 
-To add a banner, yield it below. If it needs a new fact or action, `session` provides that.
+To add a banner, yield it below. If it needs a new fact or action, `Presenter` provides that.
 """
 
 from __future__ import annotations
@@ -8,22 +8,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, Literal, NamedTuple
 
-from wraft.core import Role, Status, is_keeper
+from wraft.core import RaftError, Role, Status, is_keeper
 from wraft.core.errors import Diverged, Removed, Superseded
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
-from wraft.web._shell.page.errors import Update, outdated_notice
-from wraft.web._shell.page.messages import size_text
-from wraft.web._shell.saving import CHANGING_KIND, Saving, describe_saving
+from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
+from wraft.web._shell.ui.connection import UNREACHABLE
+from wraft.web._shell.ui.errors import Update, outdated_notice
+from wraft.web._shell.ui.messages import error_text, size_text
+from wraft.web._shell.ui.saving import CHANGING_KIND, Saving, describe_saving
 
 STUCK_AFTER: Final = 4.0
 """Seconds after which the opening screen says that nobody has the data."""
 
 _LOW_SPACE: Final = 100 * 1024 * 1024
 """Bytes. With less than this, and less than a tenth of the quota, the user is warned."""
-
-Replacement = Literal["moved", "moving", "closed"]
-"""This device has the new link, is making it, or lacks it."""
 
 
 class Facts(NamedTuple):
@@ -48,12 +47,16 @@ class Facts(NamedTuple):
     may_recover: bool = False  # The majority is lost.
     should_recover: bool = False  # Waiting for it is unlikely to help.
 
-    is_kept: bool = False  # The keepers should have the data.
+    has_keepers: bool = False  # The site has some.
+    is_kept: bool = False  # They should have the data.
     keeper_error: str = ""  # why they store no changes
     is_gone: bool = False  # They no longer have a copy.
 
     replacement: Replacement | None = None
     replaced_by: str | None = None  # a person's name
+    link_error: RaftError | None = None
+    awaits_keepers: bool = False  # They have yet to close the old link.
+    is_owner: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
     offers_new_link: bool = False
@@ -78,7 +81,8 @@ class Opening(NamedTuple):
 
     message: str
     may_last: bool = False  # this step may take a long time
-    needs_sender: bool = False  # nobody here has the data
+    needs_sender: bool = False  # nobody who is connected has the data
+    request: str = ""  # what to ask of the sender
     links_to_check: bool = False
 
 
@@ -195,16 +199,17 @@ def _delays(facts: Facts) -> Iterator[Banner]:
     status = facts.status
     if status.error is not None:
         return
+    is_paused = facts.may_recover and not (facts.is_kept or facts.replacement)
+    if status.state.stuck_entry or (status.connected and status.recovery.recovering_members):
+        is_paused = False  # Waiting for the others may not help.
+    if is_paused and facts.connection_error in {"", UNREACHABLE}:
+        yield _paused(facts)
+        return
     if (text := facts.connection_error) and status.leader is None:
         yield Banner("connection-error", text, {}, "transient", links_to_check=not facts.is_offline)
     elif facts.is_borrowed and not (status.voters or status.peers.in_cluster or facts.replacement):
         text = _ONLY_BORROWED.format(noun=facts.noun)
         yield Banner("only-borrowed", text, {"save-borrowed": "Save as a file"}, "calm")
-    elif facts.may_recover and not (facts.is_kept or status.connected or facts.replacement):
-        text = f"This {facts.noun} is paused until the others open it again."
-        if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
-            text += " If they have it open, ask whether they have a newer link."
-        yield Banner("paused", text, kind="calm")
     if facts.should_recover and status.state.stuck_entry:
         text = "If reloading does not help, you can drop that change."
         yield Banner("stuck", text, {"stuck-options": "Continue without it…"})
@@ -217,6 +222,18 @@ def _delays(facts: Facts) -> Iterator[Banner]:
         yield Banner("catching-up", text, kind="calm")
 
 
+def _paused(facts: Facts) -> Banner:
+    text = f"This {facts.noun} is paused until the others open it again."
+    if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
+        text += " If they have it open, ask whether they have a newer link."
+    buttons = {"new-cluster-options": "Are the others not coming back?"}
+    if facts.has_keepers and facts.is_owner:
+        buttons = {"kept-link": "Continue without them…"}
+    elif facts.has_keepers:
+        text += " Its creator can make a link that always works."
+    return Banner("paused", text, buttons, "calm", links_to_check=bool(facts.connection_error))
+
+
 def _reminders(facts: Facts) -> Iterator[Banner]:
     """Yield what can wait."""
     is_usable = facts.status.error is None and not facts.replacement
@@ -226,7 +243,10 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
             "who has this link will see them."
         )
         yield Banner("left-behind", text, {"add-left-behind": "Add them"})
-    if is_usable and facts.offers_new_link:
+    if is_usable and facts.awaits_keepers:
+        text = "The server has not followed the new link yet. Keep this page open."
+        yield Banner("old-link-open", text)
+    if is_usable and facts.offers_new_link and facts.is_owner:
         text = "A removed device still has the link, so it can join again."
         buttons = {"offered-new-link": "Make a new link…", "decline-link": "Keep this link"}
         yield Banner("link-offer", text, buttons)
@@ -255,6 +275,9 @@ def _replaced_notice(facts: Facts) -> str:
     if facts.replacement == "moved":
         pending = " Everybody who has that will see your pending changes." * facts.has_pending
         return f"This is the old link. The {noun} continues under a new one.{pending}"
+    if facts.replacement == "moving" and facts.link_error:
+        why = error_text(facts.link_error)
+        return f"This device cannot use the new link: {why}. Nothing is lost."
     if facts.replacement == "moving":
         return "Moving to a new link…"
     pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
@@ -330,33 +353,33 @@ def _opening(facts: Facts) -> Opening:
     status, noun, is_stuck = facts.status, facts.noun, facts.searched >= STUCK_AFTER
     if notice := _replaced_notice(facts) or _outdated_notice(facts):
         return Opening(notice, may_last=True)
-    nobody = (
-        f"Nobody who has this {noun} is here. It appears as soon as one of them opens it. If they "
-        "have made a new link, ask for that."
-    )
+    nobody = f"Nobody who has this {noun} is here."
+    request = "Ask the sender to open it while you keep this page open, or to send its newest link."
+    if facts.has_keepers and not facts.is_kept:
+        request = "Ask the sender to open it, and to tap “Invite” for a link that always works."
     # The server has a copy, but no majority: its creator left while handing over the vote.
     needs_device = not all(map(is_keeper, (*status.voters, *status.configuration.outgoing)))
     if is_stuck and needs_device and all(map(is_keeper, status.connected)):
-        return Opening(nobody, may_last=True)
+        return Opening(nobody, may_last=True, request=request)
     if status.peers.in_cluster or (status.voters and status.connected):
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
     if facts.connection_error and not status.connected:
-        return Opening(facts.connection_error, may_last=True, links_to_check=True)
+        request *= facts.connection_error == UNREACHABLE
+        return Opening(facts.connection_error, may_last=True, request=request, links_to_check=True)
     if facts.introducer != "joined":
         return Opening("Connecting…")
     if "connecting" in facts.peers:
-        return Opening("Connecting to another device…")
+        return Opening("Connecting to another device…", request=request * is_stuck)
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
-    lost = (
-        f"The server does not have this {noun}. Somebody who has it must open it, and press "
-        "“Restore it” if their page offers that."
-    )
-    message = lost if facts.is_kept else nobody
+    message = nobody
+    if facts.is_kept:
+        message = f"The server does not have this {noun}."
+        request = "Ask the sender to open it, and to press “Restore it” if their page offers that."
     if others := len(facts.peers):
         message += " One more device waits." if others == 1 else f" {others} more devices wait."
-    return Opening(message, may_last=True, needs_sender=True)
+    return Opening(message, may_last=True, needs_sender=True, request=request)
 
 
 # --- members that catch up after amnesia ----------------------------------------------------------

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final, Literal, NamedTuple
 
 from wraft.core import errors
-from wraft.web._shell.page.messages import error_text
+from wraft.web._shell.ui.messages import error_text
 
 # --- the error screen -----------------------------------------------------------------------------
 
@@ -144,6 +144,11 @@ def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = Fal
 
 
 # --- changes --------------------------------------------------------------------------------------
+
+NO_SPACE: Final = (
+    "This browser has no space for your latest changes. Only this tab has them: do not close it "
+    "until they are saved."
+)
 
 _NOT_SAVED: Final[dict[type[errors.RaftError], str]] = {
     errors.TooLarge: "it is too large. Shorten it, or split it into several parts.",

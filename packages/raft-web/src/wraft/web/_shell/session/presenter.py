@@ -8,36 +8,39 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from wraft.core import is_keeper
-from wraft.core.errors import MissingRelease, StorageFull
+from wraft.core.errors import MissingRelease, StorageFull, StorageInUse
 from wraft.core.recovery import force_new_cluster
 from wraft.storage.localstorage import free_space
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
-from wraft.web._shell.bar import Actions, banners_view, bar_view, opening_view
-from wraft.web._shell.borrowed_state import BorrowedState, Stopwatch
-from wraft.web._shell.dialogs.invite import Invitation
-from wraft.web._shell.dialogs.menu import AfterStop, Menu, status_rows
-from wraft.web._shell.keeping import Keeping
-from wraft.web._shell.network import Network, incompatible_notices
-from wraft.web._shell.new_link import NewLink
-from wraft.web._shell.page.messages import Question, button
-from wraft.web._shell.screen import Facts, Screen, decide, recovery_notes
-from wraft.web._shell.storage.cluster_store import MAX_TITLE, has_data
+from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
+from wraft.web._shell.model.keeping import Keeping
+from wraft.web._shell.model.link_rotation import LinkRotation
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, ClusterStore, has_data
+from wraft.web._shell.ui import connection
+from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
+from wraft.web._shell.ui.invite import Invitation
+from wraft.web._shell.ui.menu import AfterStop, Menu, status_rows
+from wraft.web._shell.ui.messages import Question, button
+from wraft.web._shell.ui.new_link import NewLinkDialog
+from wraft.web._shell.ui.screen import Facts, Screen, decide, recovery_notes
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.core.unstable import Contents
     from wraft.transport.keeper.unstable import Platform
-    from wraft.web._shell.copies import Copies
-    from wraft.web._shell.document import Document
-    from wraft.web._shell.window_member import WindowMember
+    from wraft.web._shell.model.copies import Copies
+    from wraft.web._shell.session.network import Network
+    from wraft.web._shell.session.room import MemberRoom
+    from wraft.web._shell.ui.copies import CopyDialogs
+    from wraft.web._shell.ui.document import Document
     from wraft.web.app import Page
 
 
-class Session:
+class Presenter:
     """All that exists between `open` and `close`, while the node runs.
 
-    :param restart: stops the member, awaits its argument, and starts a new session
+    :param restart: stops the member, awaits its argument, and starts the member again
     """
 
     def __init__(
@@ -45,10 +48,12 @@ class Session:
         document: Document,
         page: Page,
         node: Node[Any],
-        room: WindowMember,
+        room: MemberRoom,
         network: Network,
         *,
         copies: Copies,
+        copy_dialogs: CopyDialogs,
+        evict: Callable[[ClusterStore], Awaitable[None]],
         restart: Callable[[Callable[[], Awaitable[None]]], None],
         platform: Platform | None,
     ) -> None:
@@ -59,14 +64,29 @@ class Session:
         self.network = network
         self.copies = copies
         self.store = store = copies.store
+        self._copy_dialogs = copy_dialogs
+        self._evict = evict
+        self._restart = lambda *decision: restart(partial(self._finish, *decision))
         self.keeping: Keeping | None = None
         if network.keepers is not None and store.kind is Kind.KEPT:
-            self.keeping = Keeping(document, node, network.keepers, page.make_state())
-        self.new_link = NewLink(
-            document, node, room.presence, network=network, copies=copies, restart=restart
+            question = connection.other_copy_question(document.settings.noun)
+            ask = partial(document.dialog.ask, question)
+            self.keeping = Keeping(document, node, network.keepers, page.make_state(), ask)
+        self.rotation = LinkRotation(
+            document,
+            node,
+            room.presence.identity,
+            copies,
+            keepers=network.keepers,
+            keepers_of=network.keepers_of,
+            tab_area=document.window.sessionStorage,
+            restart=restart,
         )
-        self.invitation = Invitation(document, store.key, self.keeping, self.new_link, platform)
-        self._restart = lambda after_stop: restart(partial(self._finish, after_stop))
+        recover = partial(self._restart, AfterStop.FORCE_NEW_CLUSTER)
+        self.new_link = NewLinkDialog(node, self.rotation, store.kind, recover)
+        self.invitation = Invitation(
+            document, store.key, self.keeping, self.rotation, self.new_link, platform=platform
+        )
         self.menu = Menu(
             document,
             node,
@@ -74,7 +94,7 @@ class Session:
             local_space=self._local_space,
             with_names=room.presence.names.put_into,
             keep_copy=lambda: copies.keep(room.salvage, "replaced"),
-            on_removed=self.new_link.offer,
+            on_removed=partial(self.rotation.note, offers=True),
         )
         self._has_versions = bool(document.settings.entry)
         """False with `join`, whose page cannot open a restored version."""
@@ -93,8 +113,8 @@ class Session:
         """
         document, node = self.document, self.node
         self.room.continue_changes()
-        missing = getattr(self.page, "missing_items", None)
-        self.copies.watch(node, self.room, missing, partial(self._restart, AfterStop.REJOIN))
+        self.copies.watch(node, partial(self._restart, AfterStop.REJOIN))
+        self._copy_dialogs.attach(self.room)
         # Its own copy is shown immediately, whoever else is here.
         if not (is_new or node.status().log.last_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
@@ -102,10 +122,12 @@ class Session:
         self._poll_versions(node.status())  # before the changes of others arrive
         node.observe_status(self._on_status)
         node.observe_state(document.refresh_app)
-        self.new_link.on_status(node.status())
-        self.room.presence.update()
+        self.rotation.on_status(node.status())
+        self.room.people_bar.update()
         self._choose_screen()
-        self.new_link.announce(self.invitation.open)
+        self.rotation.poll()
+        if self.rotation.notes.is_new and not self.rotation.replacement(node.status()):
+            self.invitation.open()
         document.show("bar", self._view)
         if document.app is None:
             noun = document.settings.noun
@@ -116,7 +138,7 @@ class Session:
         """Stop drawing, because the member is stopping."""
         self._keep_title()
         self._borrowed = None
-        self.new_link.close()
+        self.rotation.close()
         self.room.pending.close()
         self.document.freeze()
 
@@ -131,13 +153,13 @@ class Session:
         before, self._last_status = self._last_status, status
         for text in recovery_notes(before, status):
             self.document.messages.show_briefly(text)
-        for text in incompatible_notices(before, status):
+        for text in connection.incompatible_notices(before, status):
             self.document.messages.show(text)
         self._has_met_others |= bool(status.connected)
-        if status.closed and not self.new_link.is_changing_kind:
+        self.rotation.on_status(status)
+        if status.closed and not self.rotation.is_changing_kind:
             self.invitation.close()
-        self.new_link.on_status(status)
-        self.room.presence.update()
+        self.room.people_bar.update()
         self.document.redraw()
         self.document.refresh_app()
         self._check_newcomer_soon()
@@ -145,7 +167,7 @@ class Session:
     def _borrow(self, contents: Contents) -> None:
         if self._borrowed is not None:
             self.room.borrow(contents)
-            self.new_link.note_predecessors(contents.metadata)
+            self.rotation.note_predecessors(contents.metadata)
             self._choose_screen()
 
     def _check_newcomer(self) -> None:
@@ -168,8 +190,8 @@ class Session:
         """Poll for changes that raise no event. Call this periodically, even while hidden."""
         document, status = self.document, self.node.status()
         self._check_newcomer()
-        self.new_link.poll()
-        self.room.presence.update()
+        self.rotation.poll()
+        self.room.people_bar.update()
         self._keep_title()
         if self.keeping is not None:  # The user may be in another app, sending the link.
             self.keeping.poll(status)
@@ -179,7 +201,7 @@ class Session:
         if not document.is_hidden():
             self.room.pending.watch()  # for changes from before a reload
             is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
-            self.menu.poll(status, would_fork=is_cut_off or bool(self.new_link.replacement(status)))
+            self.menu.poll(status, would_fork=is_cut_off or bool(self.rotation.replacement(status)))
         facts = self._facts()
         if self.keeping is not None and facts.has_pending and not document.is_hidden():
             self.keeping.placement.poll(status)
@@ -217,16 +239,17 @@ class Session:
         return decide(self._facts())
 
     def _facts(self) -> Facts:
-        document, room, link, keeping = self.document, self.room, self.new_link, self.keeping
+        document, room, link, keeping = self.document, self.room, self.rotation, self.keeping
         status, has_app = self.node.status(), document.app is not None
         introducer, error = self.network.introducer_state(), self.network.error(status)
-        if keeping is not None and not has_app:
-            error = error or keeping.opening_error()
+        noun = document.settings.noun
+        if keeping is not None and not has_app and keeping.is_unreachable:
+            error = error or connection.unreachable_keeper_notice(keeping, noun)
         unreadable = self._borrowed and self._borrowed.error
         peers = {} if has_app else self.network.direct.stats()
         return Facts(
             status,
-            document.settings.noun,
+            noun,
             has_app=has_app,
             is_borrowed=room.borrowed is not None,
             has_pending=any(change.error is None for change in room.changes),
@@ -244,14 +267,18 @@ class Session:
             has_met_others=self._has_met_others,
             may_recover=self.menu.majority.offers,
             should_recover=self.menu.majority.asks,
+            has_keepers=self.network.keepers is not None,
+            is_owner=room.is_owner,
             is_kept=keeping is not None,
-            keeper_error="" if keeping is None else keeping.notice(status),
+            keeper_error=connection.keeper_notice(keeping, status, noun) if keeping else "",
             is_gone=keeping is not None and keeping.is_gone(status),
             replacement=link.replacement(status),
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
-            offers_new_link=link.is_offered and room.is_owner,
+            offers_new_link=link.notes.offers,
+            link_error=link.error,
+            awaits_keepers=link.awaits_keepers,
             estimate=document.storage_manager.estimate,
             local_space=self.menu.local_space,
         )
@@ -264,15 +291,15 @@ class Session:
 
     def _view(self) -> h.Child:
         """Return the banners, the bar, and the dialogs that they open."""
-        facts, presence = self._facts(), self.room.presence
+        facts, people = self._facts(), self.room.people_bar
         screen = self._drawn = decide(facts)
         # Without the app there is nothing to say about its data, unless this device has stopped.
         if screen.opening and facts.status.error is None:
             return None
-        versions = button("Earlier versions…", "earlier-versions", self.copies.open_dialog)
+        versions = button("Earlier versions…", "earlier-versions", self._copy_dialogs.open_dialog)
         entries = (
             h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
-            button("Your name and colour…", "edit-person", presence.edit),
+            button("Your name and colour…", "edit-person", people.edit),
             button("Save as a file", "save-file", self._save_file),
             self._has_versions and versions,
         )
@@ -281,10 +308,10 @@ class Session:
         invite = button("Invite", "invite", self.invitation.open, "plain primary")
         return (
             banners_view("Notices", screen.banners, self._actions()),
-            bar_view(screen.saving, menu, presence.view(), not facts.replacement and invite),
-            self.invitation.view(facts, is_owner=self.room.is_owner),
-            self.new_link.dialog(),
-            presence.dialog(),
+            bar_view(screen.saving, menu, people.view(), not facts.replacement and invite),
+            self.invitation.view(facts),
+            self.new_link.view(),
+            people.dialog(),
         )
 
     # --- actions --------------------------------------------------------------------------------
@@ -294,11 +321,18 @@ class Session:
             **self.menu.actions,
             "accept-replay": self._ask_to_accept_replay,
             "save-borrowed": self._save_file,
-            "open-new-link": self.new_link.open,
-            "add-left-behind": self.new_link.add_left_behind,
-            "offered-new-link": self.new_link.open_dialog,
-            "decline-link": partial(self.new_link.offer, offers=False),
+            "open-new-link": self.rotation.open,
+            "add-left-behind": self._add_left_behind,
+            "offered-new-link": self.new_link.open,
+            "kept-link": partial(self.new_link.open, Kind.KEPT),
+            "decline-link": partial(self.rotation.note, offers=False),
         }
+
+    async def _add_left_behind(self) -> None:
+        try:
+            await self.rotation.add_left_behind(self._evict)
+        except StorageInUse:
+            self.document.messages.show("Close the tab that shows the old link, then try again.")
 
     def _ask_to_accept_replay(self) -> None:
         lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)
@@ -311,9 +345,9 @@ class Session:
         facts, status = self._facts(), self.node.status()
         is_corrupt = status.node_id in status.comparison.corrupt_members
         is_behind = bool(status.state.error) or facts.is_outdated or not facts.has_app
-        self.copies.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
+        self._copy_dialogs.save_file(self.room.salvage, may_be_wrong=is_corrupt or is_behind)
 
-    async def _finish(self, after_stop: AfterStop) -> None:
+    async def _finish(self, after_stop: AfterStop, new_link: Kind | None = None) -> None:
         """Carry out what the user decided, now that the member has stopped."""
         if after_stop is AfterStop.REJOIN:
             await self.store.clear_member()
@@ -324,5 +358,7 @@ class Session:
             (status.state.stuck_entry,) if status.state.stuck_entry else (),
         )
         forced = await force_new_cluster(storage, member, others_are_lost=True, skip=skip)
-        if not (status.keepers or all(map(is_keeper, forced.gone))):  # a device was lost
-            self.new_link.offer()
+        if new_link is not None:
+            self.rotation.note(next_kind=new_link)
+        elif not (status.keepers or all(map(is_keeper, forced.gone))):  # a device was lost
+            self.rotation.note(offers=True)

@@ -13,16 +13,9 @@ from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.unstable.cluster_key import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
-from wraft.web._shell.copies import open_copy
-from wraft.web._shell.identity import make_owner
-from wraft.web._shell.page.messages import (
-    KIND_NAMES,
-    Question,
-    button,
-    choice,
-    error_text,
-    size_text,
-)
+from wraft.web._shell.model.copies import open_copy
+from wraft.web._shell.model.identity import make_owner
+from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.page.urls import find_view_key, format_fragment, is_owner_link
 from wraft.web._shell.storage.cluster_store import (
     ClusterStore,
@@ -32,9 +25,17 @@ from wraft.web._shell.storage.cluster_store import (
     stored_clusters,
 )
 from wraft.web._shell.storage.data_file import MAX_FILE_BYTES, BadFile, kind_of_file
+from wraft.web._shell.ui.messages import (
+    KIND_NAMES,
+    Question,
+    button,
+    choice,
+    error_text,
+    size_text,
+)
 
 if TYPE_CHECKING:
-    from wraft.web._shell.document import Document
+    from wraft.web._shell.ui.document import Document
 
 _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}
 _KINDS: Final = {
@@ -174,7 +175,10 @@ class Overview:
         self._durability = Durability(durability)
 
     def _start(self, kind: Kind | None = None) -> None:
-        self._enter(self._document.settings.new_key(kind, self._durability), bootstrap=True)
+        key = self._document.settings.new_key(kind, self._durability)
+        if kind is not None:
+            choose_kind(self._store(key))
+        self._enter(key, bootstrap=True)
 
     def _enter(self, key: str, *, bootstrap: bool) -> None:
         if not self._entered:  # It may be a double click.

@@ -1,1 +1,0 @@
-"""The menu and the dialogs that the status bar opens."""

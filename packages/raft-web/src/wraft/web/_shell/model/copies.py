@@ -1,0 +1,228 @@
+"""Every copy of the data besides the journal: files, daily versions, old links, versions set aside.
+
+Each is a text in the format of `_shell.storage.data_file`, so the same code saves it, opens it as a
+new cluster, and adds what only it has.
+
+Only the user can delete or replace a discarded state; no message can. Code that is about to discard
+a state must call `Copies.keep`, and continue only if that succeeds. A discarded state becomes a
+daily version once the current state has everything in it.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable
+from contextlib import suppress
+from math import inf
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+
+from wraft.core import StorageError, prepare_bootstrap
+from wraft.core.errors import StorageFull, Superseded
+from wraft.storage.localstorage import keys_under
+from wraft.transport.common import new_key, new_member_id
+from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
+from wraft.web._shell.model.identity import make_owner
+from wraft.web._shell.storage.cluster_store import (
+    OLD_VERSIONS,
+    ClusterStore,
+    delete_cluster,
+    has_data,
+)
+from wraft.web._shell.storage.data_file import decode_file, encode_file
+
+if TYPE_CHECKING:
+    from wraft.core import Node, Status
+    from wraft.core.unstable import Contents
+    from wraft.web._shell.model.scheduler import Scheduler
+    from wraft.web.app import MissingItems
+
+MAX_VERSIONS: Final = 5
+"""Without a limit, another device could fill the whole site's storage."""
+
+Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
+
+
+class Version(NamedTuple):
+    """A discarded state."""
+
+    reason: str
+    text: str
+    item: str = ""  # in local storage; "" if it did not fit
+
+
+async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
+    """Store a new cluster that starts with a copy, and make the user its owner.
+
+    :raises BadFile, StorageError: nothing is left of the cluster then
+    """
+    contents = decode_file(text, new.app, empty)
+    member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
+    try:
+        await prepare_bootstrap(new.open(member), member, contents)
+    except StorageError:
+        await delete_cluster(new.area, new.browser, new.app, new.name)
+        raise
+    make_owner(new)
+
+
+class Copies:
+    """The copies of one cluster in this browser.
+
+    :param missing: see `wraft.web.app.PageOptions`
+    :param changed: called when `set_aside` may have changed
+    """
+
+    def __init__(
+        self,
+        scheduler: Scheduler,
+        store: ClusterStore,
+        make_state: Callable[[], Any],
+        missing: MissingItems | None,
+        changed: Callable[[], None],
+    ) -> None:
+        self.store = store
+        self.missing = missing
+        self.daily = DailyVersions(
+            store.area, store.app, lambda: [one.name for one in (store, *store.earlier())]
+        )
+        self._scheduler = scheduler
+        self._make_state = make_state
+        self._changed = changed
+        self._prefix = store.item_key(OLD_VERSIONS)
+        self._unstored: Version | None = None
+        """The latest one that `keep` has refused."""
+        self._waived = ""
+        """The reason of that one, if the user has deleted it."""
+        self._compared_at: float = 0
+        """The applied index at the last comparison; infinite if there is nothing to compare."""
+
+    def watch(self, node: Node[Any], rejoin: Callable[[], None]) -> None:
+        """Preserve a running member's state when its journal can no longer restore it."""
+        was_unreadable = False
+
+        def on_status(status: Status) -> None:
+            nonlocal was_unreadable
+            # The journal of a clone never starts again. If its state is not kept, the user decides.
+            if status.stopped_by(Superseded) and self.keep(lambda: node.salvage()[0], "cloned"):
+                rejoin()
+            # A snapshot that cannot be read has replaced the journal. Only memory has the state.
+            is_unreadable = status.state.error is not None and not status.applied_index
+            # A missing release is no loss: the updated page reads the snapshot.
+            if is_unreadable and not (was_unreadable or status.state.missing_release):
+                self.keep(lambda: node.contents, "unreadable")
+            was_unreadable = is_unreadable
+
+        node.observe_status(on_status)
+
+    def poll(self, read: Callable[[], Contents], status: Status) -> None:
+        """Save today's version, and retire the discarded states that have nothing more to add."""
+        self.daily.poll(read, status, self._make_state)
+        is_current = status.leader and has_data(status) and not (status.error or status.state.error)
+        if not is_current or status.applied_index <= self._compared_at:
+            return
+        versions = self._stored()
+        self._compared_at = status.applied_index if versions and self.missing else inf
+        for version in versions:
+            with suppress(Exception):  # The app's code may raise.
+                old = self.state_in(version.text)
+                if self.missing and not list(self.missing(read().state, old)):
+                    self.retire(version.text)
+        self._changed()
+
+    def retire(self, file: str) -> None:
+        """Turn a discarded state into a daily version."""
+        for version in self._stored():
+            if version.text == file:
+                with suppress(Exception):  # Without space for the copy, the version stays.
+                    self.daily.add(file)
+                    self.store.area.removeItem(version.item)
+        self._changed()
+
+    async def adopt(self, old: ClusterStore, closer: str | None) -> bool:
+        """Offer what this device has under a related link, and return whether all of it fits.
+
+        :param closer: the member that continued `old` here, or None if `old` is a fork. A device
+            that never saw this member close it may have changes that the member lacked
+        """
+        fits, is_fork = True, closer is None
+        for item in keys_under(old.area, old.item_key(OLD_VERSIONS)):
+            reason = "forked" if is_fork else item.rpartition("/")[2]
+            if not self._store_version(str(old.area.getItem(item)), reason):
+                fits = False
+            elif not is_fork:
+                old.area.removeItem(item)
+        if self.missing and (contents := await old.salvage(self._make_state(), closer)):
+            reason = "forked" if is_fork else "replaced"
+            fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
+        self._compared_at = 0
+        return fits
+
+    def keep_corrupt(self, contents: Contents) -> None:
+        """Keep a state before it is repaired.
+
+        :raises StorageFull: it does not fit, so the repair must wait
+        """
+        if not self.keep(lambda: contents, "corrupt"):
+            raise StorageFull("this browser has no space for it")
+
+    def _stored(self) -> list[Version]:
+        area = self.store.area
+        return [
+            Version(item.rpartition("/")[2], str(area.getItem(item)), item)
+            for item in sorted(keys_under(area, self._prefix))
+        ]
+
+    def state_in(self, text: str) -> Any:
+        return decode_file(text, self.store.app, self._make_state()).state
+
+    def keep(self, read: Callable[[], Contents], reason: Reason) -> bool:
+        """Store a state next to the earlier ones, and return whether it may now be discarded.
+
+        If it does not fit, the banner offers it until the page is closed. Once the user has deleted
+        it there, the next call with the same reason returns True.
+        """
+        try:
+            contents = read()
+            text = encode_file(self.store.app, contents, self.store.kind)
+            is_nothing = is_empty(contents, self._make_state())
+        except Exception:  # noqa: BLE001  (the app's code)
+            return False
+        self._compared_at = inf  # The current state is the one that is about to be discarded.
+        is_safe = is_nothing or self._store_version(text, reason)
+        if is_safe and reason in {"corrupt", "unreadable"}:  # `clear_member` flushes the others.
+            self._scheduler.spawn(self.store.flush())
+        if self._waived == reason:
+            is_safe, self._waived = True, ""
+        self._unstored = None if is_safe else Version(reason, text)
+        self._changed()
+        return is_safe
+
+    def _store_version(self, text: str, reason: str) -> bool:
+        stored = self._stored()
+        if any(text == one.text for one in stored):
+            return True
+        if len(stored) < MAX_VERSIONS:
+            last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0
+            with suppress(Exception):  # JsException exists only inside Pyodide.
+                self.store.area.setItem(f"{self._prefix}{int(last) + 1:06}/{reason}", text)
+                return True
+        return False
+
+    def set_aside(self) -> list[Version]:
+        """Return the discarded states, oldest first."""
+        return self._stored() + ([self._unstored] if self._unstored else [])
+
+    def delete(self, version: Version) -> None:
+        """Delete a discarded state, because the user has asked for that."""
+        if version.item:
+            self.store.area.removeItem(version.item)
+        else:
+            self._unstored, self._waived = None, version.reason
+        self._changed()
+
+    async def restore(self, file: str) -> str:
+        """Store a copy as a new cluster, and return its key. Raises like `open_copy`."""
+        new = self.store.with_key(new_key(self.store.durability, self.store.kind))
+        await open_copy(file, new, self._make_state())
+        new.note_use(is_chosen=True)
+        return new.key

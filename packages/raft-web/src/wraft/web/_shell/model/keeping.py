@@ -1,0 +1,123 @@
+"""Stores a kept cluster at the site's keepers."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Any, Final
+
+from wraft.core import RaftError
+from wraft.transport.keeper import OtherCopy
+from wraft.web._shell.model.leader_placement import LeaderPlacement
+from wraft.web._shell.storage.cluster_store import has_data
+
+if TYPE_CHECKING:
+    from wraft.core import Node, Status
+    from wraft.transport.keeper import KeeperTransport
+    from wraft.web._shell.model.scheduler import Scheduler
+
+RETRY_INTERVAL: Final = 60.0
+"""Seconds between two automatic attempts to give a copy to the keepers."""
+
+CONNECT_TIME: Final = 3.0
+"""Seconds before a disconnected keeper is reported."""
+
+
+class Keeping:
+    """Hands the votes of a kept cluster to the keepers.
+
+    A cluster starts on one device, so that it can be created offline, and its leader stores it at
+    the keepers as soon as it is used. The same happens after a new link or a forced recovery.
+
+    :param empty: the app's state before any change
+    :param on_other_copy: called if the keepers have another version, with a function to replace it
+    """
+
+    def __init__(
+        self,
+        scheduler: Scheduler,
+        node: Node[Any],
+        transport: KeeperTransport,
+        empty: object,
+        on_other_copy: Callable[[Callable[[], None]], None],
+    ) -> None:
+        self.placement = LeaderPlacement(scheduler, node, transport.ping)
+        self._scheduler = scheduler
+        self._node = node
+        self.transport = transport
+        self._empty = empty
+        self._has_invited = False
+        self._one_at_a_time = asyncio.Lock()
+        self._storing: asyncio.Task[None] | None = None
+        self._on_other_copy = on_other_copy
+        self.error: RaftError | None = None
+        """Why the last attempt to store a copy failed."""
+        self._started = self._next_attempt = time.monotonic()
+
+    def on_invite(self) -> None:
+        """Call this when the invite dialog opens."""
+        self.error, self._has_invited, self._next_attempt = None, True, 0.0
+        self.poll(self._node.status())
+
+    async def keep(self, *, replace: bool = False) -> None:
+        """Store a copy at the keepers now. See `KeeperTransport.keep`."""
+        async with self._one_at_a_time:
+            await self.transport.keep(self._node.admin, replace=replace)
+
+    def poll(self, status: Status) -> None:
+        """As the leader, give a copy to each keeper that needs one. Call this periodically."""
+        keepers = self.transport.keepers
+        may_decide = status.leader == status.node_id and has_data(status) and not status.closed
+        is_due = may_decide and self.is_ready and time.monotonic() >= self._next_attempt
+        lacks_copy = any(one.keeper_id not in status.keepers for one in keepers)
+        is_possible = is_due and lacks_copy and all(one.connected for one in keepers)
+        if is_possible and self._is_used(status):
+            self._next_attempt = time.monotonic() + RETRY_INTERVAL
+            self._start()
+
+    def _is_used(self, status: Status) -> bool:
+        """Whether the data is worth a copy. A visitor who only looks costs the keepers nothing."""
+        is_shared = len({*status.voters, *status.learners, *status.configuration.tombstones}) > 1
+        return self._has_invited or is_shared or self._node.state != self._empty
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether no copy is being stored. Until then, the invite dialog has no link to send."""
+        return self._storing is None
+
+    def is_out_of_reach(self, status: Status) -> bool:
+        """Whether keepers vote, but too few of them are connected to say what they have."""
+        keepers = self.transport.keepers
+        return bool(status.keepers) and 2 * sum(one.connected for one in keepers) <= len(keepers)
+
+    def is_gone(self, status: Status) -> bool:
+        """Whether a majority of the keepers says that it no longer has a copy."""
+        keepers = self.transport.keepers
+        lacking = sum(one.connected and one.keeper_id is None for one in keepers)
+        waits = status.leader is None and status.error is None
+        return bool(status.keepers) and waits and 2 * lacking > len(keepers)
+
+    @property
+    def is_unreachable(self) -> bool:
+        """Whether no keeper is connected, although there has been time to connect."""
+        has_waited = time.monotonic() - self._started >= CONNECT_TIME
+        return has_waited and not any(one.connected for one in self.transport.keepers)
+
+    def _start(self, *, replace: bool = False) -> None:
+        async def store() -> None:
+            try:
+                await self.keep(replace=replace)
+            except OtherCopy:
+                self._next_attempt = inf  # Ask only once.
+                self._on_other_copy(partial(self._start, replace=True))
+            except RaftError as error:
+                self.error = error
+            finally:
+                self._storing = None
+                self._scheduler.redraw()
+
+        self.error, self._storing = None, self._scheduler.spawn(store())
+        self._scheduler.redraw()

@@ -1,0 +1,1 @@
+"""The markup and the wording of everything around the app."""

@@ -1,0 +1,132 @@
+"""Says which step of connecting fails.
+
+Pages call the introducer "the meeting server", and the keepers "the server".
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+from wraft.core import Status, is_keeper
+from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
+from wraft.transport.webrtc import NotAuthenticated, PeerLeft, TransportEvent
+from wraft.web._shell.model.keeping import Keeping
+from wraft.web._shell.ui.messages import Question
+
+_NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
+
+OFFLINE: Final = "You are offline."
+"""Short, because it stays above the app, and on a phone there is little space."""
+
+UNREACHABLE: Final = (
+    "Another device has opened this link, but does not answer. It may be asleep, or a network may "
+    "block the connection."
+)
+"""From here, a frozen page and a blocked connection look the same."""
+
+INCOMPATIBLE: Final = (
+    "Another device shows another version of this page, and the two do not understand each other. "
+    "Reload the older one. Nothing is lost."
+)
+"""Rare: different builds work together as long as they speak the same versions of the protocols."""
+
+
+OLD_COPY: Final = (
+    "The copy on the server does not match this device's. Perhaps it was restored from a backup. "
+    "Check that the newest changes of the others are here."
+)
+
+CLONED: Final = (
+    "The meeting server has seen this device twice. If a copy of this browser profile, or "
+    "of this machine, runs in another place, close it. Use only one copy."
+)
+
+
+class ConnectionFailures:
+    """Tracks the devices that are present but unreachable."""
+
+    def __init__(self) -> None:
+        self._unreachable: set[str] = set()
+
+    def on_event(self, event: TransportEvent) -> None:
+        if isinstance(event, ConnectionFailed) and event.reason in _NO_PATH:
+            self._unreachable.add(event.peer)
+        elif isinstance(event, PeerConnected | PeerLeft):
+            self._unreachable.discard(event.peer)
+
+    def on_connected(self, peers: Iterable[str]) -> None:
+        """Forget the failures of devices that are connected in another way, through a keeper."""
+        self._unreachable.difference_update(peers)
+
+    def describe(self, introducer: str, reason: str | None, *, offline: bool = False) -> str:
+        """Say what fails and what to do; "" if nothing does.
+
+        :param introducer: a `wraft.transport.webrtc.IntroducerState`
+        :param reason: the introducer's reason for rejecting this device, if it did
+        :param offline: the browser knows that it has no network
+        """
+        if introducer == "refused":
+            why = (reason or "it gives no reason").rstrip(".")
+            return f"The meeting server, which connects the devices, refuses this one: {why}."
+        if introducer == "lost" and offline:
+            return OFFLINE
+        if introducer == "lost":
+            return (
+                "The meeting server, which connects the devices, cannot be reached. Check your "
+                "internet connection. This page retries automatically."
+            )
+        return UNREACHABLE if self._unreachable else ""
+
+
+def event_notice(event: TransportEvent) -> str:
+    """The notice for an event of the transport; "" if the user need not know of it."""
+    if isinstance(event, NotAuthenticated):
+        return (
+            "A message was ignored, because its sender did not prove that it has this link. "
+            "Nothing is lost. If another device shows an older version of this page, reload it "
+            "there. Otherwise somebody changes messages on the way."
+        )
+    if isinstance(event, ConnectionFailed) and event.reason is LossReason.INCOMPATIBLE:
+        return INCOMPATIBLE
+    return ""
+
+
+def incompatible_notices(before: Status | None, status: Status) -> list[str]:
+    """Report each peer whose Raft messages this version does not understand, once."""
+    return [
+        OLD_COPY if is_keeper(peer) else INCOMPATIBLE
+        for peer, message in status.peers.incompatible.items()
+        if before is None or before.peers.incompatible.get(peer) != message
+    ]
+
+
+def no_webrtc_notice(status: Status, noun: str) -> str:
+    advice = "Open the link in another browser."
+    if status.leader == status.node_id:  # It has the data, and needs no other device.
+        advice = f"To share this {noun}, save it as a file and open that in another browser."
+    return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
+
+
+def keeper_notice(keeping: Keeping, status: Status, noun: str) -> str:
+    """Say why a majority of the keepers stores no changes; "" if that is not known."""
+    keepers = keeping.transport.keepers
+    is_closed = status.closed or any(one.is_closed for one in keepers)  # A banner says that.
+    if not status.keepers or status.error is not None or is_closed:
+        return ""
+    if keeping.is_gone(status):
+        return f"The server no longer has this {noun}. This device still has a copy."
+    errors = [one.error for one in keepers if one.error]
+    return errors[0] if 2 * len(errors) > len(keepers) else ""
+
+
+def unreachable_keeper_notice(keeping: Keeping, noun: str) -> str:
+    silent = f"The server that stores this {noun} cannot be reached. This page tries again."
+    return next((one.error for one in keeping.transport.keepers if one.error), silent)
+
+
+def other_copy_question(noun: str) -> Question:
+    lines = (
+        f"The server has another version of this {noun}.",
+        "To see it, open the link on a device that has never had it.",
+        "If you replace it, the changes that only that version has are deleted on the server.",
+    )
+    return Question("Replace the copy on the server?", lines, "Replace it", "Change nothing")

@@ -1,0 +1,91 @@
+"""The dialog that asks whether to make a new link."""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Final
+
+from wraft.core import Node, NoLeader, OperationRefused, RaftError
+from wraft.core.errors import StorageFull
+from wraft.transport.common import Kind
+from wraft.web import html as h
+from wraft.web._shell.model.link_rotation import LinkRotation
+from wraft.web._shell.ui.messages import button, dialog, error_text, line
+
+_CHANGES: Final = {
+    Kind.DEVICES: "The server deletes its copy, so you must be there together from then on.",
+    Kind.KEPT: (
+        "It works while the others are away, because this site's server gets an encrypted copy, "
+        "which it cannot read."
+    ),
+}
+_ALONE: Final = (
+    "The others are not here, so it starts from this device's copy. Anything newer stays on their "
+    "devices."
+)
+
+
+class NewLinkDialog:
+    """:param recover: forces a recovery, and then makes a link of the given kind"""
+
+    def __init__(
+        self, node: Node[Any], rotation: LinkRotation, kind: Kind, recover: Callable[[Kind], None]
+    ) -> None:
+        self._node = node
+        self._rotation = rotation
+        self._recover = recover
+        self._current = self._kind = kind
+        self._is_open = False
+
+    def open(self, kind: Kind | None = None) -> None:
+        """Ask whether to make a new link, by default of the same kind."""
+        rotation = self._rotation
+        self._is_open, rotation.error = True, None
+        self._kind = rotation.kind if rotation.is_busy else kind or self._current
+
+    def change_kind(self, kind: Kind) -> None:
+        """Move to a link of the other kind. This asks first if others use the current link."""
+        # Without a leader, this device cannot know who has joined while it was away.
+        if self._rotation.is_private_change(kind) and self._node.status().leader is not None:
+            self._rotation.make(kind)
+        else:
+            self.open(kind)
+
+    def _close(self) -> None:
+        self._is_open, self._rotation.error = False, None
+
+    def view(self) -> h.Element:
+        rotation, is_alone = self._rotation, self._rotation.needs_recovery
+        if rotation.initiator is not None or not (self._is_open or rotation.error):
+            return dialog("new-link", None, lambda: None)
+        kind = self._kind if self._is_open else rotation.kind
+        is_blocked = rotation.lacks_majority and not is_alone
+        error = self._explain(rotation.error or (NoLeader("") if is_blocked else None))
+        purpose = "This shuts out people who should not have the link."
+        label = "Making it…" if rotation.is_busy else "Make a new link"
+        make = partial(self._recover if is_alone else rotation.make, kind)
+        cancel = "Close" if error or rotation.is_busy else "Keep this link"
+        content = (
+            h.h2("Make a new link?", id="raft-new-link"),
+            h.p(purpose if kind is self._current else _CHANGES[kind]),
+            is_alone and h.p(_ALONE, data_testid="without-the-others"),
+            h.p(
+                "You must send it to everybody who should stay. The old link and its view-only "
+                "link show nothing newer. People keep what they have seen so far."
+            ),
+            not error and h.p("Keep this page open until it shows the new link.", class_="quiet"),
+            line("new-link-error", error, "problem", "alert"),
+            h.p(
+                button(label, "make-link", make, "danger"),
+                button(cancel, "close-new-link", self._close, "", autofocus=True),
+                class_="buttons",
+            ),
+        )
+        return dialog("new-link", content, self._close)
+
+    def _explain(self, error: RaftError | None) -> str:
+        if isinstance(error, NoLeader):
+            why = "the server does not answer" if self._node.status().keepers else "nobody answers"
+            return f"Nothing was changed, because {why}. Try again later."
+        if isinstance(error, OperationRefused | StorageFull):
+            return f"Nothing was changed: {error_text(error)}."
+        return "No answer came in time. If it worked, this page opens the new link." * bool(error)
