@@ -291,9 +291,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a saved file names its link",
         "test_a_saved_file_opens_as_a_new_list_that_others_can_join",
-        "web/_shell/model/copies.py",
+        "web/_shell/ui/copies.py",
         "document.download(text)",
-        'document.download(text.replace("{", f\'{{"link": "{self.store.key}",\', 1))',
+        'document.download(text.replace("{", f\'{{"link": "{store.key}",\', 1))',
     ),
     Mutant(
         "a file has JSON that reads back as another state",
@@ -343,7 +343,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it",
         "web/_shell/model/copies.py",
         'raise StorageFull("this browser has no space for it")',
-        "self.draw()",
+        "self._changed()",
     ),
     Mutant(
         "an unreadable snapshot is taken for an unreadable entry",
@@ -364,13 +364,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_new_links_and_restored_versions_keep_their_kind",
         "web/_shell/model/copies.py",
         "new_key(self.store.durability, self.store.kind)",
-        "self._document.settings.new_key()",
+        "new_key(self.store.durability, type(self.store.kind).KEPT)",
     ),
     Mutant(
         "a new link of a devices-only list is uploaded",
         "test_new_links_and_restored_versions_keep_their_kind",
-        "web/_shell/model/link_rotation.py",
-        "kind or self._store.kind",
+        "web/_shell/ui/new_link.py",
+        "kind or self._current",
         "kind or Kind.KEPT",
     ),
     Mutant(
@@ -391,7 +391,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a second new link forgets the first old copy",
         "test_the_keeper_follows_also_if_it_is_away_at_first",
         "web/_shell/model/link_rotation.py",
-        "*self._notes.old_keys, ",
+        "*self.notes.old_keys, ",
         "",
     ),
     Mutant(

@@ -27,7 +27,7 @@ BUGS = {
         '"To share it, keep it open."',
         "_MAY_CLOSE",
     ),
-    "no dead end": ("web/_shell/model/copies.py", "self._retire(version.text)", "pass"),
+    "no dead end": ("web/_shell/model/copies.py", "self.retire(version.text)", "pass"),
     "no silent fork": ("web/_shell/ui/screen.py", "if status.peers.other_clusters:", "if False:"),
     "private": ("web/_shell/ui/overview.py", "kind_of_file(text),", "Kind.KEPT,"),
     "a copy is complete": (

@@ -170,7 +170,6 @@ def test_the_front_page_offers_both_kinds_and_one_tap_changes_it(make_world: Mak
     expect(ann.by_id("kind")).to_have_text("Only on our devices")
     expect(ann.by_id("together")).to_contain_text("Keep this page open")
     ann.picture("devices")
-    ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
     expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the edit link for 365 days")
     world.link = ann.fragment
@@ -226,5 +225,6 @@ def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
     world = make_world(app="bench", default_kind=True)
     bench = world.open(world.phones[0])
     bench.by_id("invite").click()
+    bench.by_id("choose-devices").click()
     expect(bench.by_id("together")).to_be_visible()
     expect(bench.by_id("kind")).to_have_text("Only on our devices")

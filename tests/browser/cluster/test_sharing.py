@@ -8,11 +8,12 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_keepers import make_world  # noqa: F401  (a fixture)
+from tests.browser.cluster.test_keepers import MakeWorld, make_world
 
 if TYPE_CHECKING:
-    from tests.browser.cluster.test_keepers import MakeWorld
     from tests.browser.cluster.window import Window
+
+__all__ = ["make_world"]
 
 pytestmark = pytest.mark.slow
 

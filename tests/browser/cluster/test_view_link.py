@@ -110,13 +110,12 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
     world = make_world(default_kind=True)
     ann, neighbour, *_ = world.phones
     world.open(ann).add("Bread")
-    for name in "invite", "link-to-view":
+    for name in "invite", "choose-devices", "link-to-view":
         ann.by_id(name).click()
     expect(ann.by_id("view-needs-keeper")).to_be_visible()
     for name in "invite-link", "code":
         expect(ann.by_id(name)).to_be_hidden()
     ann.picture("needs-keeper")
-    ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
     expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
     expect(ann.by_id("invite-link")).to_be_visible()

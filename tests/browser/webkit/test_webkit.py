@@ -140,10 +140,9 @@ def test_webkit_opens_a_devices_only_list_and_a_view_only_link(
     world.open(ann).add("Milk")
     bob.open(world.link)
     bob.expect_titles("Milk")
-    for name in "invite", "invite-options", "change-kind", "make-link":
+    for name in "invite", "change-kind", "make-link":
         ann.by_id(name).click()
     expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
-    ann.by_id("invite").click()
     ann.by_id("link-to-view").click()
     expect(ann.by_id("invite-link")).to_have_value(re.compile("#view"))
     bob.open("#" + ann.by_id("invite-link").input_value().partition("#")[2])

@@ -47,7 +47,7 @@ async def starts_storing(browser: Browser) -> bool:
 
     await browser.until(lambda: could(node.status()))
     keeping.poll(node.status())
-    return not keeping.is_ready or bool(node.status().keepers)
+    return keeping.is_storing(node.status()) or bool(node.status().keepers)
 
 
 async def listed(browser: Browser) -> list[str]:
@@ -134,7 +134,7 @@ async def test_the_first_invitation_asks_whether_the_link_should_always_work(
     await ann.click("choose-kept")
     await devices.restarts(ann)
     await ann.until(lambda: ann.page.is_shown("invite-link"))
-    await is_saved_on_server(ann)
+    assert "Saved on a server." in ann.page.text("saving"), "she may leave with the link"
     await devices.reload(ann)
     assert ann.page.is_shown("link-is-new"), "until she has closed the dialog"
     await ann.click("close-invite")

@@ -22,6 +22,9 @@ if TYPE_CHECKING:
 RETRY_INTERVAL: Final = 60.0
 """Seconds between two automatic attempts to give a copy to the keepers."""
 
+STORE_TIME: Final = 15.0
+"""Seconds for which an invitation waits for keepers that neither connect nor fail."""
+
 CONNECT_TIME: Final = 3.0
 """Seconds before a disconnected keeper is reported."""
 
@@ -49,7 +52,7 @@ class Keeping:
         self._node = node
         self.transport = transport
         self._empty = empty
-        self._has_invited = False
+        self._invited_at = -inf
         self._one_at_a_time = asyncio.Lock()
         self._storing: asyncio.Task[None] | None = None
         self._on_other_copy = on_other_copy
@@ -59,7 +62,7 @@ class Keeping:
 
     def on_invite(self) -> None:
         """Call this when the invite dialog opens."""
-        self.error, self._has_invited, self._next_attempt = None, True, 0.0
+        self.error, self._invited_at, self._next_attempt = None, time.monotonic(), 0.0
         self.poll(self._node.status())
 
     async def keep(self, *, replace: bool = False) -> None:
@@ -71,7 +74,7 @@ class Keeping:
         """As the leader, give a copy to each keeper that needs one. Call this periodically."""
         keepers = self.transport.keepers
         may_decide = status.leader == status.node_id and has_data(status) and not status.closed
-        is_due = may_decide and self.is_ready and time.monotonic() >= self._next_attempt
+        is_due = may_decide and self._storing is None and time.monotonic() >= self._next_attempt
         lacks_copy = any(one.keeper_id not in status.keepers for one in keepers)
         is_possible = is_due and lacks_copy and all(one.connected for one in keepers)
         if is_possible and self._is_used(status):
@@ -81,12 +84,13 @@ class Keeping:
     def _is_used(self, status: Status) -> bool:
         """Whether the data is worth a copy. A visitor who only looks costs the keepers nothing."""
         is_shared = len({*status.voters, *status.learners, *status.configuration.tombstones}) > 1
-        return self._has_invited or is_shared or self._node.state != self._empty
+        return self._invited_at > -inf or is_shared or self._node.state != self._empty
 
-    @property
-    def is_ready(self) -> bool:
-        """Whether no copy is being stored. Until then, the invite dialog has no link to send."""
-        return self._storing is None
+    def is_storing(self, status: Status) -> bool:
+        """Whether a copy is being stored, or is about to be. Until then, a link would not work."""
+        has_failed = self.error or any(one.error for one in self.transport.keepers)
+        is_expected = time.monotonic() < self._invited_at + STORE_TIME and not has_failed
+        return self._storing is not None or (is_expected and not status.keepers)
 
     def is_out_of_reach(self, status: Status) -> bool:
         """Whether keepers vote, but too few of them are connected to say what they have."""

@@ -207,7 +207,7 @@ class Presenter:
             self.keeping.placement.poll(status)
         if facts.is_outdated:
             document.request_update(lacks_release=facts.lacks_release)
-        if decide(facts) != self._drawn:
+        if decide(facts) != self._drawn or self.invitation.is_open:
             document.redraw()
 
     def _poll_versions(self, status: Status) -> None:

@@ -78,7 +78,7 @@ class Invitation:
         self._keeping = keeping
         self._rotation = rotation
         self._new_link = new_link
-        self._is_open = False
+        self.is_open = False
         self._access = "edit"
         self._urls = {"edit": own_link(document.address, key, document.settings.link).url}
         self._codes: dict[str, str] = {}
@@ -94,19 +94,19 @@ class Invitation:
             self._document.redraw()
 
     def open(self) -> None:
-        self._is_open = True
+        self.is_open = True
         if self._keeping is not None:
             self._keeping.on_invite()
         asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
 
     def close(self) -> None:
-        if self._is_open:
+        if self.is_open:
             self._rotation.note(is_new=False)
-        self._is_open = False
+        self.is_open = False
 
     def view(self, facts: Facts) -> h.Element:
         asks = facts.is_owner and self._rotation.is_kind_undecided and not facts.is_changing_kind
-        content = self._is_open and (self._question() if asks else self._content(facts))
+        content = self.is_open and (self._question() if asks else self._content(facts))
         return dialog("invite", content, self.close)
 
     def _question(self) -> h.Child:
@@ -131,7 +131,7 @@ class Invitation:
         heading = f"Invite to “{title}”" if title else f"Invite to this {self._noun}"
         has_keepers = bool(self._document.settings.keepers)
         is_cut_off = not (has_keepers or self._document.has_webrtc())  # No link would work.
-        is_busy = facts.is_changing_kind or not (keeping is None or keeping.is_ready)
+        is_busy = facts.is_changing_kind or (keeping is not None and keeping.is_storing(status))
         is_ready = not (is_cut_off or is_busy or status.closed)
         has_link = self._access == "edit" or bool(status.keepers)  # Viewers read from the keepers.
         progress = "" if keeping is None else _progress(keeping, status, self._noun)
@@ -145,7 +145,7 @@ class Invitation:
             has_link and self._link("" if status.keepers else error),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
-            may_move and has_keepers and keeping is None and self._change_kind(Kind.KEPT),
+            may_move and has_keepers and keeping is None and h.p(self._change_kind(Kind.KEPT)),
             has_link
             and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
             self._access == "edit" and self._other_windows(),
@@ -337,8 +337,8 @@ class Invitation:
 def _progress(keeping: Keeping, status: Status, noun: str) -> str:
     """Say whether the keepers have their copies, and for how long."""
     keepers = keeping.transport.keepers
-    if not keeping.is_ready:
-        return "Storing the encrypted copy…"
+    if keeping.is_storing(status):
+        return "Storing the encrypted copy… Keep this page open."
     if not status.keepers:
         failure = f"The last attempt failed: {error_text(keeping.error)}. " if keeping.error else ""
         why = next((f"{one.error} " for one in keepers if one.error), failure)

@@ -69,8 +69,8 @@ class NewLinkDialog:
             h.p(purpose if kind is self._current else _CHANGES[kind]),
             is_alone and h.p(_ALONE, data_testid="without-the-others"),
             h.p(
-                "You must send it to everybody who should stay. The old link and its view-only "
-                "link show nothing newer. People keep what they have seen so far."
+                "Send it to everybody who should stay. The old link and its view-only link show "
+                "nothing newer, but people keep what they have seen."
             ),
             not error and h.p("Keep this page open until it shows the new link.", class_="quiet"),
             line("new-link-error", error, "problem", "alert"),
