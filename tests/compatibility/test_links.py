@@ -81,9 +81,7 @@ def test_what_the_introducer_says() -> None:
     member.on_opened()
     for heard in kept("introducer.json")["members hear"]:
         text = heard["text"]
-        frame = msgspec.json.decode(
-            text, type=frames.FullWelcome if "limits" in text else ServerFrame
-        )
+        frame = msgspec.json.decode(text, type=ServerFrame)
         assert json.loads(frames.encode(frame)) == json.loads(text)
         fields = heard["fields"]  # later versions have added others
         assert values(signalling.decode(text))[: len(fields)] == fields

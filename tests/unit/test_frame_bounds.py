@@ -48,7 +48,7 @@ FRAME_MODULES: dict[str, set[str]] = {
     "wraft.transport.webrtc._signalling.frames": set(),
     "wraft.transport.webrtc._signalling.signals": set(),
     "wraft.transport.tcp._control_frames": {"Identity", "PeerInfo"},  # decoded after a MAC
-    "wraft.introducer._frames": {"Closing", "FullWelcome", "WelcomeLimits"},  # never decoded
+    "wraft.introducer._frames": {"Closing"},  # never decoded
 }
 """The modules that define those frames, and their other structs."""
 

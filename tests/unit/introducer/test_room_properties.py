@@ -152,7 +152,6 @@ class RandomClients(RuleBasedStateMachine):
                 case "welcome":
                     assert client.joined is None
                     assert client.requested is not None
-                    assert frame["member"] == client.requested[1]
                     client.joined = client.requested
                     client.others = set(frame["members"])
                 case "joined":

@@ -36,16 +36,7 @@ def test_a_joining_member_gets_the_others_and_they_get_a_report(server: Simulate
     cleo = server.connect()
     server.send(cleo, join(CLEO))
     assert set(server.ready) == {ann, bob, cleo}
-    assert receive(cleo) == [
-        {
-            "type": "welcome",
-            "protocol": 1,
-            "member": CLEO,
-            "members": [BOB, ANN],
-            "limits": {"message_bytes": 65_536, "room_members": 128, "rate": 50.0, "burst": 1000},
-            "ice_servers": [],
-        }
-    ]
+    assert receive(cleo) == [{"type": "welcome", "members": [BOB, ANN], "ice_servers": []}]
     assert receive(ann) == receive(bob) == [joined(CLEO)]
 
 

@@ -16,7 +16,7 @@ from msgspec import Raw, Struct
 from wraft.transport.common import JsonDecoder
 from wraft.transport.common.unstable.decoding import Count, is_too_deep
 from wraft.transport.common.unstable.member_id import is_member_id
-from wraft.transport.common.unstable.signalling import PROTOCOL, ServerFrame, Welcome
+from wraft.transport.common.unstable.signalling import PROTOCOL, ServerFrame
 
 MAX_BODY_DEPTH = 16
 """How deep objects and arrays may be nested in a signal. Otherwise a member could send another one
@@ -129,23 +129,6 @@ class Ping(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", ta
 
 
 ClientFrame = Join | Signal | Leave | Ping
-
-
-class WelcomeLimits(Struct, frozen=True):
-    """The limits that concern clients; see `Limits`."""
-
-    message_bytes: int
-    room_members: int
-    rate: float
-    burst: int
-
-
-class FullWelcome(Welcome, frozen=True, kw_only=True, tag="welcome"):
-    """The answer to `Join`, including the fields that our own client ignores."""
-
-    protocol: int
-    member: str
-    limits: WelcomeLimits
 
 
 LeftReason = Literal["left", "lost", "replaced"]

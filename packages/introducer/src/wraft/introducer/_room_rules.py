@@ -23,13 +23,11 @@ from wraft.introducer._frames import (
     UNANSWERED,
     Closing,
     Code,
-    FullWelcome,
     Join,
     LeftReason,
     Ping,
     RejectionError,
     Signal,
-    WelcomeLimits,
     decode,
     encode,
 )
@@ -43,7 +41,6 @@ from wraft.introducer._limits import (
 )
 from wraft.introducer._metrics import Counts, Metrics
 from wraft.transport.common.unstable.signalling import (
-    PROTOCOL,
     IceServer,
     Joined,
     Left,
@@ -256,7 +253,7 @@ class Introducer:
         self.metrics.joins += 1
         room[join.member] = connection
         connection.room, connection.member = join.room, join.member
-        self._send(connection, encode(self._welcome(join.member, tuple(others))))
+        self._send(connection, encode(Welcome(list(others), list(self._ice_servers(join.member)))))
         joined = encode(Joined(join.member))
         for other in others.values():
             self._send(other, joined)
@@ -273,21 +270,6 @@ class Introducer:
             raise RejectionError(Code.REPLACED, _REPLACED)
         self._refuse(old, RejectionError(Code.REPLACED, _REPLACED), reason="replaced")
         self._report_departures()  # before `joined`, so that the others never see the member twice
-
-    def _welcome(self, member: str, members: tuple[str, ...]) -> Welcome:
-        limits = WelcomeLimits(
-            message_bytes=self._limits.message_bytes,
-            room_members=self._limits.room_members,
-            rate=self._limits.rate,
-            burst=self._limits.burst,
-        )
-        return FullWelcome(
-            list(members),
-            list(self._ice_servers(member)),
-            protocol=PROTOCOL,
-            member=member,
-            limits=limits,
-        )
 
     def _on_signal(self, room: RoomMembers, sender: str, signal: Signal) -> None:
         receiver = room.get(signal.to)
