@@ -16,6 +16,7 @@ from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.waiting import eventually
 from tools.harness.introducer import turn_secret_options
 from wraft.introducer import IceServers
+from wraft.introducer._ice_servers import TURN_SECONDS
 
 pytestmark = needs_coturn
 
@@ -90,7 +91,7 @@ async def test_with_invalid_credentials_each_member_says_that_the_server_refused
         if expired:
             introducer = await hosts.run_introducer("middle")
             servers = IceServers(turn_urls=(url,), turn_secret=SECRET)
-            old = servers.for_member("someone", time.time() - 2 * servers.turn_seconds)
+            old = servers.for_member("someone", time.time() - 2 * TURN_SECONDS)
             options = ("--ice-servers", msgspec.json.encode(old).decode())
         else:
             introducer = await hosts.run_introducer(

@@ -8,13 +8,13 @@ URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349
 
 
 def test_turn_credentials_name_their_expiry_and_member_and_are_renewed_in_time() -> None:
-    servers = IceServers(turn_urls=URLS, turn_secret="north", turn_seconds=600.0)
-    username = "1000600:aaaaaaaaaaaaaaaa"
+    servers = IceServers(turn_urls=URLS, turn_secret="north")
+    username = "1003600:aaaaaaaaaaaaaaaa"
     credential = turn_password("north", username)
     assert servers.for_member("a" * 16, 1_000_000.5) == [
         IceServer(list(URLS), username, credential)
     ]
-    assert servers.renew_every == 300.0
+    assert servers.renew_every == 1800.0
 
 
 def test_the_password_is_the_one_that_turn_servers_expect() -> None:
@@ -36,9 +36,6 @@ def test_the_password_is_the_one_that_turn_servers_expect() -> None:
         ({"stun_urls": ("stun:a.example:99999",)}, "stun_urls has 'stun:"),
         ({"turn_urls": ("turn:a?transport=x",), "turn_secret": "x"}, "turn_urls has 'turn:"),
         ({"turn_urls": URLS, "turn_secret": b"north"}, "turn_secret must be a string$"),
-        ({"turn_seconds": 59.0}, "turn_seconds is 59.0, but must be a number of at least 60"),
-        ({"turn_seconds": "60"}, "turn_seconds is '60'"),
-        ({"turn_seconds": float("nan")}, "turn_seconds is nan"),
     ],
 )
 def test_wrong_settings_are_rejected(wrong: dict[str, object], error: str) -> None:

@@ -21,17 +21,16 @@ _TURN_URL = re.compile(rf"turns?:{_HOST_AND_PORT}(?:\?transport=(?:udp|tcp))?", 
 """RFC 7064 and RFC 7065. With a malformed one, no browser would make a connection."""
 _MAX_PORT = 65_535
 
-MIN_TURN_SECONDS = 60.0
-"""Members get new credentials after half the time. With less than a minute, credentials could
-expire while a connection is being made."""
+TURN_SECONDS = 3600.0
+"""Seconds until credentials expire. Members get new ones after half of that."""
 
 
 class IceServers(Struct, frozen=True, kw_only=True):
     """The STUN and TURN servers that the introducer advertises to members. By default, none.
 
     :raises TypeError: the URLs are not a tuple, or `turn_secret` is not a string.
-    :raises ValueError: an address is malformed, `turn_urls` or `turn_secret` is given without the
-        other, or `turn_seconds` is too short.
+    :raises ValueError: an address is malformed, or only one of `turn_urls` and `turn_secret` is
+        given.
     """
 
     stun_urls: tuple[str, ...] = ()
@@ -40,8 +39,6 @@ class IceServers(Struct, frozen=True, kw_only=True):
     """For example `turn:turn.example.org:3478`. Several servers must have the same secret."""
     turn_secret: str = ""
     """The secret shared with the TURN servers (`static-auth-secret` in coturn)."""
-    turn_seconds: float = 3600.0
-    """Seconds until credentials expire, at least 60."""
 
     def __post_init__(self) -> None:
         _check_urls("stun_urls", self.stun_urls, "stun", _STUN_URL)
@@ -52,12 +49,6 @@ class IceServers(Struct, frozen=True, kw_only=True):
             raise ValueError("turn_secret is missing, but a TURN server is given")
         if self.turn_secret and not self.turn_urls:
             raise ValueError("turn_urls is missing, but a secret for a TURN server is given")
-        seconds: object = self.turn_seconds
-        if not isinstance(seconds, int | float) or not MIN_TURN_SECONDS <= seconds < float("inf"):
-            raise ValueError(
-                f"turn_seconds is {seconds!r}, but must be a number of at least "
-                f"{MIN_TURN_SECONDS:g}"
-            )
 
     def __repr__(self) -> str:
         # Without the secret, which must not get into a log.
@@ -66,7 +57,7 @@ class IceServers(Struct, frozen=True, kw_only=True):
     @property
     def renew_every(self) -> float | None:
         """Seconds until members need new credentials; None if there are no credentials."""
-        return self.turn_seconds / 2 if self.turn_urls else None
+        return TURN_SECONDS / 2 if self.turn_urls else None
 
     def for_member(self, member: str, now: float) -> list[IceServer]:
         """Return the servers for a member, with its own credentials.
@@ -77,7 +68,7 @@ class IceServers(Struct, frozen=True, kw_only=True):
         if self.stun_urls:
             servers.append(IceServer(list(self.stun_urls)))
         if self.turn_urls:
-            username = f"{int(now + self.turn_seconds)}:{member}"
+            username = f"{int(now + TURN_SECONDS)}:{member}"
             credential = turn_password(self.turn_secret, username)
             servers.append(IceServer(list(self.turn_urls), username, credential))
         return servers
