@@ -9,17 +9,10 @@ the expiry time, and the password is an HMAC of the user name with a secret that
 import base64
 import hashlib
 import hmac
-import re
 
 from msgspec import Struct
 
-from wraft.transport.common.unstable.signalling import IceServer
-
-_HOST_AND_PORT = r"(?:[\w.-]+|\[[\da-fA-F:.]+\])(?::(\d{1,5}))?"
-_STUN_URL = re.compile(f"stuns?:{_HOST_AND_PORT}", re.ASCII)
-_TURN_URL = re.compile(rf"turns?:{_HOST_AND_PORT}(?:\?transport=(?:udp|tcp))?", re.ASCII)
-"""RFC 7064 and RFC 7065. With a malformed one, no browser would make a connection."""
-_MAX_PORT = 65_535
+from wraft.transport.common.unstable.signalling import IceServer, ice_url_kind
 
 TURN_SECONDS = 3600.0
 """Seconds until credentials expire. Members get new ones after half of that."""
@@ -41,8 +34,8 @@ class IceServers(Struct, frozen=True, kw_only=True):
     """The secret shared with the TURN servers (`static-auth-secret` in coturn)."""
 
     def __post_init__(self) -> None:
-        _check_urls("stun_urls", self.stun_urls, "stun", _STUN_URL)
-        _check_urls("turn_urls", self.turn_urls, "turn", _TURN_URL)
+        _check_urls("stun_urls", self.stun_urls, "stun")
+        _check_urls("turn_urls", self.turn_urls, "turn")
         if not isinstance(self.turn_secret, str):
             raise TypeError("turn_secret must be a string")  # never show the secret itself
         if self.turn_urls and not self.turn_secret:
@@ -81,12 +74,11 @@ def turn_password(secret: str, username: str) -> str:
     return base64.b64encode(digest).decode()
 
 
-def _check_urls(field: str, urls: tuple[str, ...], scheme: str, pattern: re.Pattern[str]) -> None:
+def _check_urls(field: str, urls: tuple[str, ...], scheme: str) -> None:
     if not isinstance(urls, tuple | list):
         raise TypeError(f"{field} is {urls!r}, but must be a tuple of addresses")
     for url in urls:
-        match = pattern.fullmatch(str(url))
-        if match is None or not 0 < int(match[1] or "1") <= _MAX_PORT:
+        if ice_url_kind(str(url)) != scheme:
             raise ValueError(
                 f"{field} has {url!r}, but must have addresses like {scheme}:example.org:3478"
             )

@@ -1,23 +1,14 @@
 """ICE (RFC 8445): STUN and TURN servers, the path that was chosen, and why there is no relay."""
 
 import enum
-import re
 from collections.abc import Iterable, Iterator
 
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.common.unstable.signalling import IceServer, ice_url_kind
 
 # ----------------------------------------------------------------------------------- usable servers
-
-
-_URL = re.compile(
-    r"(stun|turn)s?:(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(\?transport=(?:udp|tcp))?",
-    re.ASCII | re.IGNORECASE,
-)
-"""RFC 7064 and RFC 7065: the kind, the port and the transport."""
-_MAX_PORT = 65_535
 
 
 def usable_servers(servers: Iterable[IceServer]) -> Iterator[IceServer]:
@@ -28,20 +19,12 @@ def usable_servers(servers: Iterable[IceServer]) -> Iterator[IceServer]:
     """
     for server in servers:
         urls = [server.urls] if isinstance(server.urls, str) else server.urls
-        valid = [url for url in urls if _is_usable(url, server)]
+        kinds = {"stun"} if None in {server.username, server.credential} else {"stun", "turn"}
+        valid = [url for url in urls if ice_url_kind(url) in kinds]
         if len(valid) == len(urls):
             yield server
         elif valid:
             yield msgspec.structs.replace(server, urls=valid)
-
-
-def _is_usable(url: str, server: IceServer) -> bool:
-    match = _URL.fullmatch(url)
-    if match is None or not 0 < int(match[2] or "1") <= _MAX_PORT:
-        return False
-    if match[1].lower() == "stun":
-        return match[3] is None
-    return None not in {server.username, server.credential}
 
 
 # --------------------------------------------------------------------------------- the network path

@@ -1,5 +1,6 @@
 """The JSON frames that an introducer sends to members: see docs/reference/introducer.md."""
 
+import re
 from typing import Annotated, Any
 
 import msgspec
@@ -10,6 +11,21 @@ PROTOCOL = 1
 """The version of the introducer's protocol."""
 
 _Text = Annotated[str, msgspec.Meta(max_length=2048)]
+
+
+_ICE_URL = re.compile(
+    r"(stun|turn)s?:(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(\?transport=(?:udp|tcp))?",
+    re.ASCII | re.IGNORECASE,
+)
+
+
+def ice_url_kind(url: str) -> str | None:
+    """Return "stun" or "turn", or None if the URL is malformed (RFC 7064 and RFC 7065)."""
+    match = _ICE_URL.fullmatch(url)
+    if match is None or not 0 < int(match[2] or "1") <= 65_535:
+        return None
+    kind, transport = match[1].lower(), match[3]
+    return None if kind == "stun" and transport else kind
 
 
 class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
