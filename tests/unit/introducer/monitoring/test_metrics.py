@@ -12,7 +12,7 @@ def test_what_happens_is_counted() -> None:
     for to in BOB, BOB, "c" * 16:
         server.send(ann, signal(to, {"x": "y" * 10}))
     rules = server.introducer
-    rules.metrics.count_rejection(404)
+    rules.metrics.rejections["404"] += 1
     lines = prometheus_text(rules.counts(), rules.metrics).splitlines()
     values = dict(line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
     size = len('{"type":"signal","sender":"aaaaaaaaaaaaaaaa","body":{"x": "yyyyyyyyyy"}}')

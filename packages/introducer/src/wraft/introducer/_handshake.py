@@ -195,7 +195,7 @@ class Handshake:
         return self._origins is None or self._origins.issuperset(origins)
 
     def _reject(self, status: http.HTTPStatus, reason: str) -> Response:
-        self._introducer.metrics.count_rejection(status)
+        self._introducer.metrics.rejections[str(status)] += 1
         return page(reason, status)
 
 

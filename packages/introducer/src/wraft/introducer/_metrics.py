@@ -3,6 +3,7 @@
 No metric identifies a room, a member or an address.
 """
 
+from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
@@ -41,19 +42,13 @@ class Metrics(Struct):
     joins: int = 0
     signals: int = 0
     signal_bytes: int = 0
-    refusals: dict[str, int] = field(default_factory=dict)
+    refusals: Counter[str] = field(default_factory=Counter)
     """By the code of the `refused` frame."""
-    rejections: dict[str, int] = field(default_factory=dict)
+    rejections: Counter[str] = field(default_factory=Counter)
     """HTTP requests that got no WebSocket, by the status of the response."""
     keeper: dict[str, int] = field(default_factory=dict)
     """The values of `KEEPER_METRICS`, if there is a keeper."""
     keeper_refusals: dict[str, int] = field(default_factory=dict)
-
-    def count_refusal(self, code: str) -> None:
-        self.refusals[code] = self.refusals.get(code, 0) + 1
-
-    def count_rejection(self, status: int) -> None:
-        self.rejections[str(status)] = self.rejections.get(str(status), 0) + 1
 
 
 def prometheus_text(counts: Counts, metrics: Metrics) -> str:
@@ -80,7 +75,7 @@ def prometheus_text(counts: Counts, metrics: Metrics) -> str:
     for name, value in metrics.keeper.items():
         kind, what = KEEPER_METRICS[name]
         add(f"keeper_{name}{'_total' if kind == 'counter' else ''}", kind, what, [("", value)])
-    groups = [
+    groups: list[tuple[str, str, str, dict[str, int]]] = [
         ("refusals_total", "Rejected frames and connections.", "code", metrics.refusals),
         ("rejections_total", "Rejected HTTP requests.", "status", metrics.rejections),
     ]

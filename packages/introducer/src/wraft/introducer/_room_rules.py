@@ -14,8 +14,6 @@ Each connection, client address and room has limits of its own, so that none slo
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from msgspec import Struct
-
 from wraft.introducer._connection import ClientSocket, Connections, RoomMembers, Service
 from wraft.introducer._frames import (
     GOING_AWAY,
@@ -35,7 +33,6 @@ from wraft.introducer._limits import (
     AddressLimits,
     AddressUse,
     Limits,
-    TokenBucket,
     shared_bucket,
     token_cost,
 )
@@ -53,16 +50,6 @@ from wraft.transport.common.unstable.signalling import (
 _REPLACED = "This member has reconnected, so this older connection was closed."
 
 
-class _Departure(Struct, frozen=True):
-    room: str
-    member: str
-    reason: LeftReason
-
-
-def _no_servers(_member: str) -> Sequence[IceServer]:
-    return ()
-
-
 class Introducer:
     """All rooms and connections of an introducer.
 
@@ -72,7 +59,7 @@ class Introducer:
     def __init__(
         self,
         limits: Limits,
-        ice_servers: Callable[[str], Sequence[IceServer]] = _no_servers,
+        ice_servers: Callable[[str], Sequence[IceServer]] = lambda _: (),
     ) -> None:
         self._limits = limits
         self._service = Service(limits)
@@ -87,7 +74,7 @@ class Introducer:
         self._ready: dict[ClientSocket, None] = {}
         # Reporting a departure can overflow the queue of another member, which then departs, too.
         # A queue avoids a recursion that is as deep as the room has members.
-        self._departures: deque[_Departure] = deque()
+        self._departures: deque[tuple[str, Left]] = deque()
 
     def counts(self) -> Counts:
         """Return the current number of rooms, members and connections."""
@@ -131,9 +118,7 @@ class Introducer:
         try:
             if refusal is not None:
                 raise refusal
-            if len(self._connections) >= self._limits.connections:
-                self._make_room(use)
-            check_connections(self._limits, len(self._connections), use)
+            self._make_room(use)
         except RejectionError as error:
             self._refuse(connection, error)
         else:
@@ -155,7 +140,7 @@ class Introducer:
         """Count a ping, or a fragment of a frame: the server handles each one, too."""
         if connection.closing is None:
             try:
-                check_frame(self._limits, 0, connection.bucket, connection.address_use, now)
+                self._charge(connection, 0, now)
             except RejectionError as refusal:
                 self._refuse(connection, refusal)
         return self._take_ready()
@@ -218,7 +203,7 @@ class Introducer:
                 Code.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
             )
         encoded = data.encode("utf-8", "surrogatepass")
-        check_frame(self._limits, len(encoded), connection.bucket, connection.address_use, now)
+        self._charge(connection, len(encoded), now)
         frame = decode(encoded)
         if isinstance(frame, Join):
             self._on_join(connection, frame, now)
@@ -226,7 +211,7 @@ class Introducer:
             raise RejectionError(Code.NOT_JOINED, "The first frame must be a join.")
         elif isinstance(frame, Signal):
             room = self._rooms[connection.room]
-            check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
+            self._charge_room(room, token_cost(len(encoded)), now)
             self._on_signal(room, connection.member, frame)
         elif isinstance(frame, Ping):
             self._send(connection, encode(Pong()))
@@ -243,9 +228,9 @@ class Introducer:
         room = self._rooms.get(join.room) or RoomMembers(shared_bucket(self._limits.room_rate, now))
         present = room.get(join.member)
         if present is None:
-            check_members(self._limits, len(room), len(self._rooms))
+            self._check_vacancy(room)
         # The others are notified that the member joins, and later that it leaves.
-        check_room_rate(self._limits, 2 * len(room), room.bucket, now)
+        self._charge_room(room, 2 * len(room), now)
         if present is not None:
             self._replace(present, connection)
         self._rooms[join.room] = room
@@ -282,12 +267,64 @@ class Introducer:
         self.metrics.signal_bytes += len(frame)
         self._send(receiver, frame)
 
+    # --------------------------------------------------------------------------------------- limits
+
     def _make_room(self, use: AddressUse | None) -> None:
-        """Evict a connection of the address with the most, if this address has clearly fewer."""
-        excess = self._connections.find_excess(use)
-        if excess is not None:
-            self._connections.remove(excess)
-            self._refuse(excess, too_many_of_address(self._limits))
+        """Reject one more connection, unless its address and the introducer both have room for it.
+
+        A full introducer first evicts a connection of an address that has clearly more.
+        """
+        limits, connections = self._limits, self._connections
+        if len(connections) >= limits.connections:
+            full = f"The introducer has reached its limit of {limits.connections} connections"
+            excess = connections.find_excess(use)
+            if excess is None:
+                raise RejectionError(Code.TOO_MANY_CONNECTIONS, f"{full}. Try again in a minute.")
+            connections.remove(excess)
+            message = (
+                f"{full}, and your network has most of them. Close other windows, or try again in a"
+                " minute."
+            )
+            self._refuse(excess, RejectionError(Code.TOO_MANY_CONNECTIONS, message))
+        if use is not None and use.connections >= limits.address_connections:
+            raise RejectionError(
+                Code.TOO_MANY_CONNECTIONS,
+                f"Your network has reached its limit of {limits.address_connections} connections to"
+                " the introducer. Close other windows, or try again in a minute.",
+            )
+
+    def _check_vacancy(self, room: RoomMembers) -> None:
+        """Reject a new member if its room is full, or would be one room too many."""
+        limits = self._limits
+        if len(room) >= limits.room_members:
+            raise RejectionError(
+                Code.ROOM_FULL,
+                f"The room has reached its limit of {limits.room_members} members. Close one of its"
+                " windows and try again, or start another cluster.",
+            )
+        if not room and len(self._rooms) >= limits.rooms:
+            raise RejectionError(
+                Code.TOO_MANY_ROOMS,
+                f"The introducer has reached its limit of {limits.rooms} rooms. Try again later, or"
+                " run your own introducer.",
+            )
+
+    def _charge(self, connection: ClientSocket, size: int, now: float) -> None:
+        """Take a frame's cost from its client and its address. Reject it if too large or fast."""
+        limits, use, cost = self._limits, connection.address_use, token_cost(size)
+        if size > limits.message_bytes:
+            raise RejectionError(
+                Code.TOO_LARGE,
+                f"The frame has {size} bytes, but at most {limits.message_bytes} are allowed.",
+            )
+        if not connection.bucket.take(cost, now):
+            raise _too_fast("The client", limits.rate)
+        if use is not None and not use.frames.take(cost, now):
+            raise _too_fast("All clients of this network together", limits.address_rate)
+
+    def _charge_room(self, room: RoomMembers, cost: int, now: float) -> None:
+        if not room.bucket.take(cost, now):
+            raise _too_fast("All members of this room together", self._limits.room_rate)
 
     # ------------------------------------------------------------------------ frames to the clients
 
@@ -306,7 +343,7 @@ class Introducer:
         self, connection: ClientSocket, refusal: RejectionError, reason: LeftReason = "lost"
     ) -> None:
         """Send a rejection, and close the connection if it is fatal."""
-        self.metrics.count_refusal(refusal.code)
+        self.metrics.refusals[refusal.code] += 1
         closing = refusal.closing
         frame = connection.service.encode_refusal(refusal)
         if closing is None:
@@ -335,14 +372,14 @@ class Introducer:
         del room[member]
         if not room:
             del self._rooms[name]
-        self._departures.append(_Departure(name, member, reason))
+        self._departures.append((name, Left(member, reason)))
 
     def _report_departures(self) -> None:
         while self._departures:
-            departure = self._departures.popleft()
-            left = encode(Left(departure.member, departure.reason))
-            for other in tuple(self._rooms.get(departure.room, {}).values()):
-                self._send(other, left)
+            room, left = self._departures.popleft()
+            frame = encode(left)
+            for other in tuple(self._rooms.get(room, {}).values()):
+                self._send(other, frame)
 
     def _take_ready(self) -> tuple[ClientSocket, ...]:
         """Report departures, and return the connections that have something to do."""
@@ -351,85 +388,6 @@ class Introducer:
         ready = tuple(self._ready)
         self._ready.clear()
         return ready
-
-
-# --- refusing what exceeds a limit ---------------------------------------------------------------
-
-
-def check_connections(limits: Limits, connections: int, use: AddressUse | None) -> None:
-    """Check that one more connection is allowed, both in total and for its address.
-
-    :raises RejectionError: `too_many_connections`
-    """
-    if connections >= limits.connections:
-        raise RejectionError(
-            Code.TOO_MANY_CONNECTIONS,
-            f"The introducer has reached its limit of {limits.connections} connections. Try again"
-            " in a minute.",
-        )
-    if use is not None and use.connections >= limits.address_connections:
-        raise RejectionError(
-            Code.TOO_MANY_CONNECTIONS,
-            f"Your network has reached its limit of {limits.address_connections} connections to"
-            " the introducer. Close other windows, or try again in a minute.",
-        )
-
-
-def too_many_of_address(limits: Limits) -> RejectionError:
-    """Return why a connection must make room for one of another address."""
-    return RejectionError(
-        Code.TOO_MANY_CONNECTIONS,
-        f"The introducer has reached its limit of {limits.connections} connections, and your"
-        " network has most of them. Close other windows, or try again in a minute.",
-    )
-
-
-def check_members(limits: Limits, members: int, rooms: int) -> None:
-    """Check that a room can take one more member, and that a new room is allowed.
-
-    :param members: 0 if the room is new
-    :raises RejectionError: `room_full` or `too_many_rooms`
-    """
-    if members >= limits.room_members:
-        raise RejectionError(
-            Code.ROOM_FULL,
-            f"The room has reached its limit of {limits.room_members} members. Close one of its"
-            " windows and try again, or start another cluster.",
-        )
-    if members == 0 and rooms >= limits.rooms:
-        raise RejectionError(
-            Code.TOO_MANY_ROOMS,
-            f"The introducer has reached its limit of {limits.rooms} rooms. Try again later, or"
-            " run your own introducer.",
-        )
-
-
-def check_frame(
-    limits: Limits, size: int, bucket: TokenBucket, use: AddressUse | None, now: float
-) -> None:
-    """Check the size of a frame, and take its cost from the buckets of its client and its address.
-
-    :raises RejectionError: `too_large` or `too_fast`
-    """
-    if size > limits.message_bytes:
-        raise RejectionError(
-            Code.TOO_LARGE,
-            f"The frame has {size} bytes, but at most {limits.message_bytes} are allowed.",
-        )
-    cost = token_cost(size)
-    if not bucket.take(cost, now):
-        raise _too_fast("The client", limits.rate)
-    if use is not None and not use.frames.take(cost, now):
-        raise _too_fast("All clients of this network together", limits.address_rate)
-
-
-def check_room_rate(limits: Limits, cost: int, bucket: TokenBucket, now: float) -> None:
-    """Take the cost of frames from the bucket of their room.
-
-    :raises RejectionError: `too_fast`
-    """
-    if not bucket.take(cost, now):
-        raise _too_fast("All members of this room together", limits.room_rate)
 
 
 def _too_fast(who: str, rate: float) -> RejectionError:
