@@ -1,4 +1,4 @@
-"""Starts and stops the server. `clients.py` handles the connections."""
+"""Starts and stops the server. `_clients.py` handles the connections."""
 
 import asyncio
 import contextlib
@@ -32,7 +32,6 @@ from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 from wraft.introducer._metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
 from wraft.introducer._room_rules import Introducer
-from wraft.transport.common.unstable.signalling import IceServer
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
@@ -86,41 +85,34 @@ class KeeperError(Exception):
     """The keeper cannot start. The message says what to do."""
 
 
-def make_keeper(
-    settings: Settings, handshake: Handshake, is_own_host: Callable[[str], bool]
-) -> "contextlib.AbstractAsyncContextManager[KeeperServer] | None":
-    """Return a context manager that runs the keeper, if any. It may raise `KeeperError`."""
-    keeping = settings.keeping
-    if keeping is None:
-        return None
-
-    @contextlib.asynccontextmanager
-    async def run() -> "AsyncIterator[KeeperServer]":
-        try:
-            import wraft.keeper as package  # noqa: PLC0415  an extra
-        except ImportError as error:
-            raise KeeperError(
-                "--keep needs the package wraft-keeper. In the WRaft directory, run:"
-                ' pip install -c wraft-packages.txt "wraft[keeper]"'
-            ) from error
-        limits = package.Limits(
-            copy_bytes=keeping.copy_bytes,
-            total_bytes=keeping.total_bytes,
-            address_copies=keeping.address_copies,
-            days=keeping.days,
-            room_viewers=keeping.room_viewers,
-            rooms=settings.limits.rooms,
-            room_members=settings.limits.room_members,
-        )
-        try:
-            async with package.KeeperServer(
-                keeping.location, limits, is_own_host=is_own_host, check_token=handshake.check_token
-            ) as keeper:
-                yield keeper
-        except package.DatabaseError as error:
-            raise KeeperError(f"the keeper cannot open its database: {error}") from error
-
-    return run()
+@contextlib.asynccontextmanager
+async def _run_keeper(
+    keeping: Keeping, limits: Limits, handshake: Handshake, is_own_host: Callable[[str], bool]
+) -> "AsyncIterator[KeeperServer]":
+    """:raises KeeperError: it cannot start"""
+    try:
+        import wraft.keeper as package  # noqa: PLC0415  an extra
+    except ImportError as error:
+        raise KeeperError(
+            "--keep needs the package wraft-keeper. In the WRaft directory, run:"
+            ' pip install -c wraft-packages.txt "wraft[keeper]"'
+        ) from error
+    quotas = package.Limits(
+        copy_bytes=keeping.copy_bytes,
+        total_bytes=keeping.total_bytes,
+        address_copies=keeping.address_copies,
+        days=keeping.days,
+        room_viewers=keeping.room_viewers,
+        rooms=limits.rooms,
+        room_members=limits.room_members,
+    )
+    try:
+        async with package.KeeperServer(
+            keeping.location, quotas, is_own_host=is_own_host, check_token=handshake.check_token
+        ) as keeper:
+            yield keeper
+    except package.DatabaseError as error:
+        raise KeeperError(f"the keeper cannot open its database: {error}") from error
 
 
 class Server:
@@ -130,7 +122,9 @@ class Server:
         self._address = address
         self._settings = settings
         self._renewal: asyncio.TimerHandle | None = None
-        self._introducer = Introducer(settings.limits, self._ice_servers_for)
+        self._introducer = Introducer(
+            settings.limits, lambda member: settings.ice_servers.for_member(member, time.time())
+        )
         self._pages = {HEALTH_PATH: self._health_page, "/metrics": self._metrics_page}
         # A proxy passes every path of a site on, so the metrics would be public.
         hides_metrics = settings.metrics_address or settings.site
@@ -176,15 +170,18 @@ class Server:
         return metrics
 
     async def __aenter__(self) -> Self:
-        settings = self._settings
-        if settings.keeping and not settings.keeping.hosts and self._address[0] not in _LOOPBACK:
+        settings, keeping = self._settings, self._settings.keeping
+        if keeping and not keeping.hosts and self._address[0] not in _LOOPBACK:
             raise KeeperError(
                 "a keeper that other machines can reach must know its host name, or another"
                 " keeper could impersonate its members. Add --keep-host NAME for"
                 " wss://NAME/keeper/v1, or --keep-host NAME:PORT for a port other than 443"
             )
         async with contextlib.AsyncExitStack() as exits:
-            if keeper := make_keeper(settings, self._handshake, self._is_keeper_host):
+            if keeping is not None:
+                keeper = _run_keeper(
+                    keeping, settings.limits, self._handshake, self._is_keeper_host
+                )
                 self._keeper = await exits.enter_async_context(keeper)
             if settings.metrics_address is not None:
                 await exits.enter_async_context(await self._serve_pages(*settings.metrics_address))
@@ -244,9 +241,6 @@ class Server:
     def _metrics_page(self) -> Response:
         return page(prometheus_text(self.counts(), self.metrics), content_type=CONTENT_TYPE)
 
-    def _ice_servers_for(self, member: str) -> Sequence[IceServer]:
-        return self._settings.ice_servers.for_member(member, time.time())
-
     def _renew_credentials_later(self) -> None:
         seconds = self._settings.ice_servers.renew_every
         if seconds is not None:
@@ -291,25 +285,16 @@ def serve(
     :param keep_hosts: the host names at which members reach the keeper; see `--keep-host`
     :param site: for `wraft web`; yields the HTTP response to a request for any other path
     :param is_local: reject requests for host names outside `localhost`, to prevent DNS rebinding
-    :raises TypeError: an argument has the wrong type.
+    :raises TypeError: a list is given as a single string.
     :raises ValueError: the port is out of range, the secret is too short, or an origin, proxy or
         host name is malformed.
     :raises OSError: on entering the block, if the address cannot be bound.
     :raises KeeperError: on entering the block, if the keeper cannot start.
     """
-    for name, value, kind, expected in (
-        ("host", host, str | None, "a string or None"),
-        ("port", port, int, "a whole number"),
-        ("keep", keep, str, "the name of a folder"),
-        ("keep_hosts", keep_hosts, list | tuple, "a list"),
-        ("limits", limits, Limits | None, "a Limits"),
-        ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
-        ("trusted_proxies", trusted_proxies, list | tuple, "a list"),
-    ):
-        if not isinstance(value, kind):
-            raise TypeError(f"{name} is {value!r}, but must be {expected}")
-    if isinstance(origins, str):
-        raise TypeError(f"origins is {origins!r}, but must be a list: write [{origins!r}]")
+    lists = {"origins": origins, "trusted_proxies": trusted_proxies, "keep_hosts": keep_hosts}
+    for name, value in lists.items():
+        if isinstance(value, str):  # Each character would count as an item.
+            raise TypeError(f"{name} is {value!r}, but must be a list: write [{value!r}]")
     if not 0 <= port <= 65_535:
         raise ValueError(f"port is {port!r}, but must be from 0 to 65535")
     check_secret(token_secret)
