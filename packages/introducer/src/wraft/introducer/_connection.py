@@ -44,19 +44,6 @@ class ClientSocket:
     :param waiting: the total that all connections share
     """
 
-    __slots__ = (
-        "_queue",
-        "_queue_bytes",
-        "address_use",
-        "bucket",
-        "closing",
-        "member",
-        "number",
-        "room",
-        "service",
-        "waiting",
-    )
-
     def __init__(
         self, service: Service, now: float, number: int = 0, waiting: Waiting | None = None
     ) -> None:

@@ -102,8 +102,6 @@ class Statistics(Struct):
 
 
 class _Room:
-    __slots__ = ("is_closed", "keeper", "keeper_id", "members", "name", "refused_at", "term")
-
     def __init__(self, name: bytes) -> None:
         self.name = name
         self.members: dict[NodeId, MemberConnection] = {}
@@ -524,20 +522,6 @@ class KeeperServer:
 
 class MemberConnection:
     """The keeper's state for one WebSocket, as returned by `KeeperServer.connect`."""
-
-    __slots__ = (
-        "_pending",
-        "address",
-        "is_closed",
-        "is_greeted",
-        "member",
-        "next_refusal",
-        "nonce",
-        "number",
-        "room",
-        "socket",
-        "viewer",
-    )
 
     def __init__(self, socket: MemberSocket, address: str | None) -> None:
         self.socket = socket

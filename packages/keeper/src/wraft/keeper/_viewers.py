@@ -45,8 +45,6 @@ _NEW_LINK: Final = encode_frame(frames.Rejection("new-link", frames.NEW_LINK))
 class ViewerConnection:
     """What a keeper knows of one viewer."""
 
-    __slots__ = ("position", "request", "room", "send", "sent_at")
-
     def __init__(self, room: bytes, send: Callable[[bytes], None]) -> None:
         self.room = room
         self.send = send

@@ -79,26 +79,6 @@ class IndexedDbStorage:
     :raises InvalidConfig: `name` is not valid for this purpose
     """
 
-    __slots__ = (
-        "_browser",
-        "_checkpoint",
-        "_connection",
-        "_dones",
-        "_failure",
-        "_free_space",
-        "_fresh",
-        "_idle",
-        "_last",
-        "_name",
-        "_on_complete",
-        "_on_lost",
-        "_reconnecting",
-        "_records",
-        "_running",
-        "_tail",
-        "used",
-    )
-
     used: int
     """The journal's size in bytes, excluding the browser's overhead."""
 

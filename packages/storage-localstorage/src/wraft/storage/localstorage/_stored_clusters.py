@@ -117,8 +117,6 @@ class MemberLock:
     Deleting this object does not release the lock.
     """
 
-    __slots__ = ("_release", "name", "on_stolen")
-
     def __init__(self, name: str, release: Callable[[], Any]) -> None:
         self.name = name
         self.on_stolen: Callable[[], object] = lambda: None

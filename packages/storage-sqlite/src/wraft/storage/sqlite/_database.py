@@ -261,8 +261,6 @@ class JournalLock:
     :raises OSError: the journal does not exist, or the lock file cannot be written
     """
 
-    __slots__ = ("_inode", "_lock", "_path")
-
     def __init__(self, path: Path) -> None:
         self._path = str(path)
         self._inode = inode(self._path)

@@ -26,8 +26,6 @@ _SEARCH_AGAIN: Final = 10.0
 class _Target:
     """An address to connect to."""
 
-    __slots__ = ("error", "failures", "has_ended", "is_complete", "members", "next_at", "task")
-
     def __init__(self, next_at: float) -> None:
         self.next_at = next_at
         self.failures = 0

@@ -49,8 +49,6 @@ class Peering:
     :param name: the connection's, which the server has chosen
     """
 
-    __slots__ = ("connection", "identity", "info", "name", "protocol")
-
     def __init__(
         self, connection: TlsConnection, identity: Identity, name: str, protocol: PeerProtocol
     ) -> None:

@@ -284,27 +284,6 @@ class PeerNegotiation:
     :param is_offerer: the local member has the smaller id, and makes the offers
     """
 
-    __slots__ = (
-        "_began_at",
-        "_early",
-        "_failures",
-        "_ids",
-        "_is_offerer",
-        "_pending",
-        "_pending_at",
-        "_rng",
-        "_seen",
-        "_sent",
-        "deadline",
-        "has_fallback",
-        "is_accepted",
-        "is_needed",
-        "offer",
-        "peer",
-        "present",
-        "stage",
-    )
-
     def __init__(self, peer: str, *, is_offerer: bool, ids: OfferIds, rng: Random) -> None:
         self.peer = peer
         self.present = False
