@@ -5,7 +5,7 @@ for the frames that members decode.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from enum import StrEnum, unique
 from types import MappingProxyType
 from typing import Literal
@@ -143,12 +143,7 @@ class _Version(Struct, tag_field="type", tag="join"):
 
 _client_decoder = JsonDecoder(ClientFrame)
 _version_decoder = JsonDecoder(_Version)
-_encoder = msgspec.json.Encoder()
-
-
-def encode(frame: ServerFrame) -> bytes:
-    """Return the UTF-8 bytes of a text frame."""
-    return _encoder.encode(frame)
+encode: Callable[[ServerFrame], bytes] = msgspec.json.Encoder().encode
 
 
 def decode(data: bytes) -> ClientFrame:

@@ -70,7 +70,8 @@ class UnsyncedJournal:
         """Code units of all other keys of the origin."""
         self._measured_at = 0
         self._fresh = True
-        self._error: Exception | None = StorageError("The journal is not loaded yet.")
+        self.error: Exception | None = StorageError("The journal is not loaded yet.")
+        """The error that every write fails with, or None."""
 
     async def load(self) -> LocalJournal:
         """Read and check the whole journal. Any other window using it can no longer write.
@@ -97,13 +98,13 @@ class UnsyncedJournal:
         self._checkpoint_units = found.checkpoint_units
         self._packed_units = found.packed_units
         self.used = found.used + len(self._owner_key) + len(self._token)
-        self._error = None
+        self.error = None
         try:
             self._set(self._owner_key, self._token)
             for key in found.superseded:
                 self._remove(key)
         except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._error = storage_error(error)
+            self.error = storage_error(error)
         return found.journal
 
     def append(self, record: bytes, done: Done) -> None:
@@ -116,17 +117,17 @@ class UnsyncedJournal:
         """
         if not isinstance(record, bytes):
             raise _not_bytes(record)
-        if self._error is None:
+        if self.error is None:
             sequence = self._last + 1
             try:
                 if self._records.append(sequence, record):
                     self._last = sequence
                     self.used += self._key_units + len(record)
                 else:
-                    self._error = self._altered()
+                    self.error = self._altered()
             except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(error)
-        done(self._error)
+                self.error = storage_error(error)
+        done(self.error)
 
     def checkpoint(self, record: bytes, done: Done) -> None:
         """Replace the whole journal with one record. Calls `done` as `append` does.
@@ -136,15 +137,15 @@ class UnsyncedJournal:
         """
         if not isinstance(record, bytes):
             raise _not_bytes(record)
-        if self._error is None:
+        if self.error is None:
             try:
                 if self._get(self._owner_key) == self._token:
                     self._put_checkpoint(encode_checkpoint(self._last, record), len(record))
                 else:
-                    self._error = self._altered()
+                    self.error = self._altered()
             except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(error)
-        failure = self._error
+                self.error = storage_error(error)
+        failure = self.error
         if failure is None:
             self._remove_replaced()
         done(failure)
@@ -172,11 +173,6 @@ class UnsyncedJournal:
         needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_units(size)
         return needed <= self.free_space() + self._checkpoint_units + packable // 2
 
-    @property
-    def error(self) -> Exception | None:
-        """The error that every write fails with, or None."""
-        return self._error
-
     def shut_down(self, marker: str | None, error: Exception | None = None) -> None:
         """Store a clean-shutdown marker, and make every later write fail.
 
@@ -187,20 +183,20 @@ class UnsyncedJournal:
         :param marker: the marker, or None to store none
         :param error: what later writes fail with; defaults to a `StorageError`
         """
-        if self._error is not None:
+        if self.error is not None:
             return
-        self._error = error or StorageError("The journal was shut down. Reload to continue.")
+        self.error = error or StorageError("The journal was shut down. Reload to continue.")
         if marker is not None:
             try:
                 if self._get(self._owner_key) == self._token:
                     self._set(self._owner_key, stopped_owner(self._last, marker))
             except Exception as cause:  # noqa: BLE001  JsException exists only inside Pyodide
-                self._error = storage_error(cause)
+                self.error = storage_error(cause)
 
     async def close(self) -> None:
         """Make every later call fail. There is nothing to flush. Idempotent."""
         self._fresh = False
-        self._error = StorageError("The journal is closed. Make a new storage and load it.")
+        self.error = StorageError("The journal is closed. Make a new storage and load it.")
 
     def _put_checkpoint(self, value: str, size: int) -> None:
         key = self._prefix + CHECKPOINT
@@ -235,7 +231,7 @@ class UnsyncedJournal:
         try:
             self._records.remove(self._first, self._last)
         except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._error = storage_error(error)
+            self.error = storage_error(error)
         self._first = self._last + 1
         self._packed_units = 0
         self.used = len(self._owner_key) + len(self._token) + self._checkpoint_units

@@ -8,6 +8,7 @@ The keeper sends `Challenge`, and the member answers `Hello`. Then the keeper se
 """
 
 import hashlib
+from collections.abc import Callable
 from typing import Annotated, Final, TypeAlias
 from urllib.parse import urlsplit
 
@@ -171,20 +172,10 @@ _encode: Final = msgspec.msgpack.Encoder().encode
 _member_frames: Final[MsgpackDecoder[MemberFrame]] = MsgpackDecoder(MemberFrame, max_values=4096)
 _keeper_frames: Final[MsgpackDecoder[KeeperFrame]] = MsgpackDecoder(KeeperFrame, max_values=4096)
 
-
-def encode_frame(frame: MemberFrame | KeeperFrame) -> bytes:
-    """Return the WebSocket message of a frame."""
-    return _encode(frame)
-
-
-def decode_member_frame(data: bytes) -> MemberFrame:
-    """:raises msgspec.DecodeError: the data is not a valid member frame"""
-    return _member_frames.decode(data)
-
-
-def decode_keeper_frame(data: bytes) -> KeeperFrame:
-    """:raises msgspec.DecodeError: the data is not a valid keeper frame"""
-    return _keeper_frames.decode(data)
+encode_frame: Final[Callable[[MemberFrame | KeeperFrame], bytes]] = _encode
+# Both raise `msgspec.DecodeError` if the data is not such a frame.
+decode_member_frame: Final = _member_frames.decode
+decode_keeper_frame: Final = _keeper_frames.decode
 
 
 def signed_bytes(nonce: bytes, member: str, host: str) -> bytes:

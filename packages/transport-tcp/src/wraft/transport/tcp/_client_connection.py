@@ -10,7 +10,7 @@ import msgspec
 
 from wraft.transport.common import ConnectionSettings, LossReason
 from wraft.transport.common.unstable.client_token import Admission, Verdict
-from wraft.transport.common.unstable.framing import FrameError, IncarnationFrame
+from wraft.transport.common.unstable.framing import FrameError
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol
 from wraft.transport.common.unstable.time_share import TimeShare
 from wraft.transport.tcp._addresses import AddressBook, Addresses
@@ -45,7 +45,7 @@ class ClientConnection:
         """On the member's side, the id of the client's token, or "" if it used the cluster key."""
         self.host = connection.peer_host()
         """The IP address of the other end."""
-        self.on_message: Callable[[bytes], None] = _ignore
+        self.on_message: Callable[[bytes], None] = lambda _: None
         """Called with each message. Set it in `on_connected`."""
         self.peer = peer
         """The id of the client or the member at the other end."""
@@ -61,7 +61,7 @@ class ClientConnection:
             deliver=self._deliver,
             on_connected=self._connected,
             on_ended=self._ended,
-            on_incarnation_frame=_ignore_frame,
+            on_incarnation_frame=lambda *_: None,
         )
         self.tick = self._protocol.tick
         """Call it with the time every `ping_interval` seconds."""
@@ -97,14 +97,6 @@ class ClientConnection:
         self._connection.error = detail if reason is LossReason.BYE else f"{reason}: {detail}"
         self._connection.close()
         self._on_ended(self._connection.error)
-
-
-def _ignore(_message: bytes) -> None:
-    pass
-
-
-def _ignore_frame(_protocol: PeerProtocol, _frame: IncarnationFrame) -> None:
-    pass
 
 
 # --------------------------------------------------------------------------------- the member's end
@@ -198,7 +190,7 @@ class ServedClients:
 
         def connected(client: ClientConnection) -> None:
             if self.serve is None:
-                self._close(connection, "this member serves no clients")
+                client.close("this member serves no clients")
                 return
             served = self.serve(client)
             client.on_message = served.on_message
@@ -260,11 +252,8 @@ class ServedClients:
             check.cancel()
 
     def close(self) -> None:
-        for connection in tuple(self._clients):
-            self._close(connection, "the member is stopping")
-
-    def _close(self, connection: TlsConnection, reason: str) -> None:
-        self._clients[connection].close(reason)
+        for client in tuple(self._clients.values()):
+            client.close("the member is stopping")
 
     def _evict(self, connection: TlsConnection, reason: str) -> None:
         """End a connection, notify the program that serves it, and free its buffers immediately."""

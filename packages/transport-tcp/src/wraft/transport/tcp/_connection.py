@@ -61,7 +61,7 @@ class TlsConnection(asyncio.Protocol):
         self.is_server = server
         self.is_proved = False
         """The other end has proved that it knows the cluster key, or a token."""
-        self.on_drained: Callable[[], None] = _do_nothing
+        self.on_drained: Callable[[], None] = lambda: None
         self.settled: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection is ready for messages, or closed."""
         self.member: str | None = None
@@ -75,7 +75,7 @@ class TlsConnection(asyncio.Protocol):
         """Why it ended."""
         self.is_refused = False
         """It ended because the other end has another cluster key."""
-        self.receive = _ignore
+        self.receive = lambda _: None
         self._owner = owner
         self._contexts = tls
         self._unproved = _MAX_UNPROVED
@@ -290,8 +290,8 @@ class TlsConnection(asyncio.Protocol):
 
     def _end(self) -> None:
         self._is_closed = True
-        self.receive = _ignore
-        self.on_drained = _do_nothing
+        self.receive = lambda _: None
+        self.on_drained = lambda: None
         self.settle()
 
 
@@ -342,11 +342,3 @@ def explain(error: OSError) -> str:
         return "no answer"
     number = error.errno or 0  # below 0 for a name that cannot be resolved
     return os.strerror(number) if number > 0 else error.strerror or str(error)
-
-
-def _ignore(_frame: bytes) -> None:
-    pass
-
-
-def _do_nothing() -> None:
-    pass

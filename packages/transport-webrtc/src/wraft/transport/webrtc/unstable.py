@@ -1,5 +1,6 @@
 """Unstable: what WRaft's other packages need from this one. It may change in any release."""
 
+from importlib import import_module
 from typing import TYPE_CHECKING
 
 from wraft.transport.webrtc._signalling.addresses import (
@@ -16,13 +17,9 @@ from wraft.transport.webrtc._signalling.frames import RETRY_SOON, decode
 if TYPE_CHECKING:
     from wraft.transport.webrtc._browser.event_handlers import make_caller
 else:
-    _LAZY = {"_browser.event_handlers": ["make_caller"]}
 
     def __getattr__(name: str) -> object:
-        """Import lazily, because these modules need a particular platform."""
-        for module, names in _LAZY.items():
-            if name in names:
-                return getattr(
-                    __import__(f"wraft.transport.webrtc.{module}", fromlist=[name]), name
-                )
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        """Import `make_caller` lazily, because its module needs a browser."""
+        if name != "make_caller":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return import_module("wraft.transport.webrtc._browser.event_handlers").make_caller

@@ -35,12 +35,12 @@ class MemberTransport(Generic[MeshT, EventT]):
         if on_event is not None and not callable(on_event):
             raise TypeError(f"on_event is {on_event!r}, but must be a function")
         self._cluster_key = cluster_key
-        self._on_event = on_event or _ignore
+        self._on_event = on_event or (lambda _: None)
         self._mesh: MeshT | None = None
         self._protocols: Mapping[str, PeerProtocol] = {}
         """The mesh's table of connected peers."""
         self._history: IncarnationHistory | None = None
-        self._superseded = _do_nothing
+        self._superseded: Callable[[], None] = lambda: None
         self.schedule_yield: Callable[[Callable[[], None]], object] = operator.call
         self.max_payload = max_payload
         """The size in bytes of the largest message that `send` accepts."""
@@ -101,11 +101,3 @@ class MemberTransport(Generic[MeshT, EventT]):
             )
         protocol = self._protocols.get(peer)
         return protocol is not None and protocol.send(payload)
-
-
-def _ignore(_event: object) -> None:
-    pass
-
-
-def _do_nothing() -> None:
-    pass

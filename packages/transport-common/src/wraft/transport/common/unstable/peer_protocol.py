@@ -143,7 +143,8 @@ class PeerProtocol:
         self._on_incarnation_frame = on_incarnation_frame
         self._state = _State.NEW
         self._handshake = Handshake(member, peer, settings.max_payload, incarnation=incarnation)
-        self._connected = False
+        self.connected = False
+        """The handshake is complete, and the connection has not ended."""
         self._liveness = Liveness(
             clock(), interval=settings.ping_interval, dead_after=settings.dead_after
         )
@@ -155,11 +156,6 @@ class PeerProtocol:
         self._nonce = 0
         self._pinged_at: float | None = None
         self._rounds = 0
-
-    @property
-    def connected(self) -> bool:
-        """The handshake is complete, and the connection has not ended."""
-        return self._connected
 
     @property
     def peer_incarnation(self) -> Incarnation | None:
@@ -194,7 +190,7 @@ class PeerProtocol:
     def receive(self, frame: bytes) -> None:
         """Handle a frame from the channel. Its message is delivered before this returns."""
         self._liveness.received = True
-        if self._connected and frame[:1] == WHOLE_BYTE:
+        if self.connected and frame[:1] == WHOLE_BYTE:
             self._deliver(self.peer, frame[1:])
         else:
             self._receive_other(frame)
@@ -208,7 +204,7 @@ class PeerProtocol:
 
     def _send_checked(self, payload: bytes) -> bool:
         size = len(payload)
-        if not self._connected or size > self._handshake.max_message:
+        if not self.connected or size > self._handshake.max_message:
             return False
         room = self._settings.send_limit - self.buffered
         if room < 0:
@@ -223,7 +219,7 @@ class PeerProtocol:
 
     def _fill_channel(self) -> None:
         """Hand frames of the queue to the channel, up to `CHANNEL_LIMIT`."""
-        if not self._connected:
+        if not self.connected:
             return
         room = CHANNEL_LIMIT - self._channel.buffered()
         while room > 0:
@@ -253,7 +249,7 @@ class PeerProtocol:
         if verdict is Verdict.DEAD:
             silence = f"nothing received for {self._settings.dead_after:g} seconds"
             self.end(LossReason.SILENT, silence)
-        elif not self._connected:
+        elif not self.connected:
             self._transmit(encode(self._handshake.hello))
         elif verdict is Verdict.PING or self._rounds % _ROUNDS_BETWEEN_PINGS == 1:
             self._nonce = (self._nonce + 1) % 2**32
@@ -274,12 +270,12 @@ class PeerProtocol:
         except IncompatibleProtocol as error:
             self.end(LossReason.INCOMPATIBLE, str(error))
             return
-        if payload is not None and self._connected:
+        if payload is not None and self.connected:
             self._deliver(self.peer, payload)
 
     def _handle(self, frame: bytes) -> bytes | None:
         """Handle a frame. Return the message that it completes, if any."""
-        if not self._connected and frame[:1] in {WHOLE_BYTE, CHUNK_BYTE}:
+        if not self.connected and frame[:1] in {WHOLE_BYTE, CHUNK_BYTE}:
             self._handshake.on_message()
             self._connect_if_complete()
             if frame[:1] == WHOLE_BYTE:
@@ -305,9 +301,9 @@ class PeerProtocol:
         return None
 
     def _connect_if_complete(self) -> None:
-        if self._handshake.is_complete and not self._connected:
+        if self._handshake.is_complete and not self.connected:
             self._state = _State.CONNECTED
-            self._connected = True
+            self.connected = True
             self._on_connected(self)
 
     def _answer(self, answer: Pong | Ready) -> None:
@@ -338,13 +334,13 @@ class PeerProtocol:
     def abandon(self) -> None:
         """End the connection without telling anyone."""
         self._state = _State.ENDED
-        self._connected = False
+        self.connected = False
         self._credit = -1
         self._queue.clear()
 
     def send_ahead(self, frame: Yielded | Earlier) -> None:
         """Send a frame ahead of all queued messages."""
-        if self._connected:
+        if self.connected:
             self._transmit(encode(frame))
 
 

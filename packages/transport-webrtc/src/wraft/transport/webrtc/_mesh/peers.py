@@ -62,10 +62,10 @@ class Peering:
 
     __slots__ = (
         "_send_candidate",
-        "_send_description",
         "connection",
         "hint",
         "offer",
+        "on_local_description",
         "peer",
         "protocol",
         "receive",
@@ -82,7 +82,7 @@ class Peering:
         send_description: Callable[[str], None],
         send_candidate: Callable[[Candidate], None],
     ) -> None:
-        self._send_description = send_description
+        self.on_local_description = send_description
         self._send_candidate = send_candidate
         self.peer = peer
         self.offer = offer
@@ -95,9 +95,6 @@ class Peering:
         self.connection = connection
         self.protocol = protocol
         self.receive = protocol.receive  # without a call in between: this is the hot path
-
-    def on_local_description(self, sdp: str) -> None:
-        self._send_description(sdp)
 
     def on_local_candidate(self, candidate: str, mid: str | None, index: int | None) -> None:
         self._send_candidate(Candidate(self.offer, candidate, mid, index))
