@@ -217,18 +217,10 @@ class _Attempt:
         :raises OSError: this failed
         """
         async with asyncio.timeout(CONNECT_TIMEOUT):
-            return await self._connect(tls)
-
-    async def _connect(self, tls: Tls) -> ClientConnection:
-        _, connection = await self._loop.create_connection(
-            lambda: TlsConnection(self, tls, server=False),
-            *(self.endpoint or self.address),
-        )
-        try:
-            await connection.settled
-        except asyncio.CancelledError:
-            connection.abort()
-            raise
+            _, connection = await self._loop.create_connection(
+                lambda: TlsConnection(self, tls, server=False), *(self.endpoint or self.address)
+            )
+            await connection.wait_settled()
         self.is_refused = self.is_refused or connection.is_refused
         if self._client_connection is None or not self._is_ready:
             raise ConnectionError(connection.error)
@@ -276,9 +268,9 @@ class _Attempt:
             try:
                 prover = self._prover.prover_of(connection.protocol)
                 identity = prover.decode(frame, *connection.ends)
-            except NotAccepted as error:
+            except NotAccepted:
                 self.is_refused = True
-                raise FrameError(str(error)) from error
+                raise
             between = (self._sent_at + time.time()) / 2
             self.report = replace(
                 self.report,

@@ -117,6 +117,14 @@ class TlsConnection(asyncio.Protocol):
         if not self.settled.done():
             self.settled.set_result(None)
 
+    async def wait_settled(self) -> None:
+        """Wait for `settled`. If that is cancelled, abort the connection."""
+        try:
+            await self.settled
+        except asyncio.CancelledError:
+            self.abort()
+            raise
+
     def close(self) -> None:
         """Flush, close, and stop reporting events. Idempotent."""
         self._end()

@@ -51,7 +51,7 @@ _PURPOSE: Final = b"raft tcp identity 1"
 Token = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{16}$")]
 
 
-class NotAccepted(Exception):
+class NotAccepted(FrameError):
     """The other end is not a member of this cluster, or runs a different program."""
 
 
@@ -183,7 +183,8 @@ class Claim:
     """
 
     def __init__(self, frame: bytes, own: bytes, peer: bytes) -> None:
-        self._signature, content = _split(frame.removeprefix(TOKEN_PREFIX), _SIGNATURE_SIZE)
+        body = frame.removeprefix(TOKEN_PREFIX)
+        self._signature, content = body[:_SIGNATURE_SIZE], body[_SIGNATURE_SIZE:]
         self._message = peer + own + content
         try:
             self.hello = _decode_hello(content)
@@ -206,7 +207,9 @@ class Claim:
                 book if verdict is Verdict.UNAVAILABLE else {},
             )
         )
-        return verdict, _mac(verifier.server_key, self._message + content) + content
+        return verdict, hmac.digest(
+            verifier.server_key, self._message + content, "sha256"
+        ) + content
 
     def _is_signed(self, verifier: Verifier) -> bool:
         try:
@@ -224,21 +227,14 @@ def decode_answer(
 
     :raises FrameError: it is malformed
     """
-    proof, content = _split(frame, _MAC_SIZE)
+    proof, content = frame[:_MAC_SIZE], frame[_MAC_SIZE:]
     try:
         answer = _decode_answer(content)
     except msgspec.DecodeError:  # The error would repeat the text of a stranger.
         raise FrameError("it runs another version of this program") from None
     hello = msgspec.json.encode(TokenHello(token.id, client))
-    if hmac.compare_digest(proof, _mac(token.server_key, own + peer + hello + content)):
+    expected = hmac.digest(token.server_key, own + peer + hello + content, "sha256")
+    if hmac.compare_digest(proof, expected):
         return answer
     is_unavailable = answer.verdict is Verdict.UNAVAILABLE
     return TokenAnswer(Verdict.UNAVAILABLE if is_unavailable else Verdict.UNKNOWN)
-
-
-def _split(frame: bytes, size: int) -> tuple[bytes, bytes]:
-    return frame[:size], frame[size:]
-
-
-def _mac(key: bytes, message: bytes) -> bytes:
-    return hmac.digest(key, message, "sha256")

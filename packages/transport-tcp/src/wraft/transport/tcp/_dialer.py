@@ -157,11 +157,7 @@ class Dialer:
             )
         except OSError as error:
             return explain(error)
-        try:
-            await connection.settled
-        except asyncio.CancelledError:
-            connection.abort()
-            raise
+        await connection.wait_settled()
         if connection.member is None:
             return connection.error
         target.members[endpoint] = connection.member

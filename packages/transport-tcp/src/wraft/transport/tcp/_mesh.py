@@ -11,7 +11,7 @@ from typing import Final
 
 import msgspec
 
-from wraft.transport.common import AddressFailed, ConnectionSettings
+from wraft.transport.common import AddressFailed, ConnectionSettings, LossReason
 from wraft.transport.common.unstable.events import Callbacks
 from wraft.transport.common.unstable.fencing import Fence, IncarnationHistory
 from wraft.transport.common.unstable.framing import FrameError, Incarnation, Yielded, encode
@@ -25,7 +25,6 @@ from wraft.transport.tcp._control_frames import (
     CLIENT,
     TOKEN_PREFIX,
     Identity,
-    NotAccepted,
     PeerInfo,
     decode_info,
 )
@@ -224,7 +223,7 @@ class Mesh:
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:
         if connection in self._peerings:
-            self.table.on_lost(connection, detail)
+            self._peerings[connection].protocol.end(LossReason.CLOSED, detail)
             self._wake()
         else:
             self.clients.on_lost(connection, detail)
@@ -251,10 +250,7 @@ class Mesh:
         connection.send_control(prover.encode(identity, *connection.ends))
 
     def _on_identity(self, connection: TlsConnection, frame: bytes) -> None:
-        try:
-            identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
-        except NotAccepted as error:
-            raise FrameError(str(error)) from error
+        identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
         connection.is_proved = True
         connection.throttle(None)
         connection.member = identity.member

@@ -150,9 +150,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
         if current is not None:
             self.drop(current, LossReason.RESTARTED, "the peer has connected again")
         self.current[peering.peer] = peering
-        peering.receive = (
-            peering.protocol.receive
-        )  # without a call in between: this is the hot path
+        peering.receive = peering.protocol.receive  # Directly, because this is the hot path.
         peering.connection.on_drained = peering.protocol.on_drained
 
     # --------------------------------------------------------------------------------- what happens
@@ -164,12 +162,6 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
                 peering.protocol.tick(now)
             else:
                 self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
-
-    def on_lost(self, connection: TlsConnection, detail: str) -> None:
-        for peering in self.current.values():
-            if peering.connection is connection:
-                peering.protocol.end(LossReason.CLOSED, detail)
-                return
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
         self.current[protocol.peer].connection.settle()
