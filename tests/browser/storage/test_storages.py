@@ -43,8 +43,9 @@ from wraft.storage.indexeddb import clear
 await clear(this_browser(), APP, CLUSTER_NAME)
 """
 CLUSTERS = """
-from wraft.storage.indexeddb import clusters
-json.dumps(await clusters(this_browser(), APP))
+from wraft.storage.indexeddb._stored_clusters import _databases
+databases = await _databases(this_browser(), f"raft/{APP}/")
+json.dumps({one.cluster_name: one.member for one in databases if one.purpose == "journal"})
 """
 TWO_JOURNALS = """
 name = secrets.token_hex(8)

@@ -18,7 +18,7 @@ from tests.unit.storage.indexeddb.support import (
 )
 from wraft.core import InvalidConfig, StorageError
 from wraft.core.errors import JournalDamaged
-from wraft.storage.indexeddb import SYNCED, clear, clusters, find_member, journal_name, usage
+from wraft.storage.indexeddb import SYNCED, clear, find_member, journal_name, usage
 from wraft.storage.indexeddb._journal import FORMAT, HEAD
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
@@ -34,7 +34,8 @@ async def test_a_member_is_found_by_its_cluster() -> None:
     assert await find_member(browser, APP, CLUSTER) == MEMBER
     assert await find_member(browser, APP, CLUSTER, SYNCED) is None
     assert await find_member(browser, "bench", CLUSTER) is None
-    assert await clusters(browser, APP) == {CLUSTER: [MEMBER], OTHER_CLUSTER: [OTHER_MEMBER]}
+    assert await find_member(browser, APP, OTHER_CLUSTER) == OTHER_MEMBER
+    assert (await usage(browser, APP)).keys() == {CLUSTER, OTHER_CLUSTER}
     await loaded(databases, journal_name(APP, CLUSTER, OTHER_MEMBER))
     with pytest.raises(JournalDamaged, match=f"{MEMBER}, {OTHER_MEMBER}"):
         await find_member(browser, APP, CLUSTER)
@@ -48,9 +49,8 @@ async def test_a_wrong_name_is_refused() -> None:
             await call(browser, APP, CLUSTER * 2)
         with pytest.raises(InvalidConfig, match="app must be"):
             await call(browser, "To do", CLUSTER)
-    for list_all in (clusters, usage):
-        with pytest.raises(InvalidConfig, match="app must be"):
-            await list_all(browser, "To do")
+    with pytest.raises(InvalidConfig, match="app must be"):
+        await usage(browser, "To do")
 
 
 async def test_usage_is_the_size_of_all_databases_of_a_cluster() -> None:
@@ -119,4 +119,4 @@ async def test_a_browser_that_does_not_list_its_databases_is_refused() -> None:
         (SimpleNamespace(databases=databases), "a reason"),
     ):
         with pytest.raises(StorageError, match=message):
-            await clusters(replace(page.browser, indexed_db=factory), APP)
+            await usage(replace(page.browser, indexed_db=factory), APP)

@@ -1,7 +1,7 @@
 """A member's journal in a browser's IndexedDB.
 
 `IndexedDbStorage` stores a whole journal, while `SyncedRecordStore` stores only the newest synced
-record of a journal kept elsewhere. `find_member`, `clusters`, `usage` and `clear` manage the data.
+record of a journal kept elsewhere. `find_member`, `usage` and `clear` manage the data.
 """
 
 from wraft.storage.indexeddb._browser import Browser, storage_error, this_browser
@@ -22,7 +22,7 @@ from wraft.storage.indexeddb._storage import (
     SyncedRecordStore,
     call_each,
 )
-from wraft.storage.indexeddb._stored_clusters import clear, clusters, find_member, usage
+from wraft.storage.indexeddb._stored_clusters import clear, find_member, usage
 
 __all__ = [
     "BACKUP",
@@ -36,7 +36,6 @@ __all__ = [
     "call_each",
     "clear",
     "cluster_prefix",
-    "clusters",
     "find_member",
     "journal_name",
     "journal_prefix",

@@ -17,19 +17,6 @@ from wraft.storage.indexeddb._journal import (
 )
 
 
-async def clusters(browser: Browser, app: str, purpose: str = JOURNAL) -> dict[str, list[str]]:
-    """Return the members with a database for this purpose, by cluster, both sorted.
-
-    :raises StorageError: the browser does not list its databases
-    :raises InvalidConfig: as `journal_name`; also in the functions below
-    """
-    found: dict[str, list[str]] = {}
-    for name in sorted(await _databases(browser, app_prefix(app))):
-        if name.purpose == purpose:
-            found.setdefault(name.cluster_name, []).append(name.member)
-    return found
-
-
 async def find_member(
     browser: Browser, app: str, cluster_name: str, purpose: str = JOURNAL
 ) -> str | None:
@@ -37,6 +24,7 @@ async def find_member(
 
     :raises JournalDamaged: there are several
     :raises StorageError: the browser does not list its databases
+    :raises InvalidConfig: as `journal_name`; also in the functions below
     """
     names = await _databases(browser, cluster_prefix(app, cluster_name))
     return only_member(app, sorted(name.member for name in names if name.purpose == purpose))

@@ -48,8 +48,9 @@ async def find_member(area: Area, browser: Browser, app: str, cluster_name: str)
     :raises JournalDamaged: there are several
     """
     # A crash may have lost the whole journal, and left only the synced record.
-    synced = (await indexeddb.clusters(browser, app, indexeddb.SYNCED)).get(cluster_name, ())
-    return only_member(app, sorted({*synced, *clusters(area, app).get(cluster_name, ())}))
+    synced = await indexeddb.find_member(browser, app, cluster_name, indexeddb.SYNCED)
+    members = {synced, *clusters(area, app).get(cluster_name, ())}
+    return only_member(app, sorted(filter(None, members)))
 
 
 def clusters(area: Area, app: str) -> dict[str, tuple[str, ...]]:
