@@ -5,13 +5,13 @@ from random import Random
 import pytest
 
 from wraft.transport.common import LossReason
+from wraft.transport.webrtc import SignalIgnored
 from wraft.transport.webrtc._mesh.negotiation import (
     FIRST_DELAY,
     MAX_DELAY,
     RESET_BACKOFF_AFTER,
     Action,
     Drop,
-    Ignored,
     MakeOffer,
     OfferIds,
     PeerNegotiation,
@@ -64,9 +64,9 @@ def drop(negotiation: PeerNegotiation, reason: LossReason, detail: str) -> Drop:
 
 def test_offers_and_requests_from_the_wrong_side_are_ignored() -> None:
     (ignored,) = make_offering().on_offer(0.0, Offer("x-1", "sdp"))
-    assert isinstance(ignored, Ignored)
+    assert isinstance(ignored, SignalIgnored)
     (ignored,) = make(is_offerer=False).on_wanted(0.0)
-    assert isinstance(ignored, Ignored)
+    assert isinstance(ignored, SignalIgnored)
 
 
 def test_duplicate_and_late_signals_are_ignored() -> None:

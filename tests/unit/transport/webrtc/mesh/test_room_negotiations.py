@@ -5,9 +5,9 @@ from random import Random
 import pytest
 
 from tests.unit.transport.webrtc.simulated_member import ONE, TWO
+from wraft.transport.webrtc import SignalIgnored
 from wraft.transport.webrtc._mesh.negotiation import (
     Action,
-    Ignored,
     MakeOffer,
     Negotiator,
     SendBody,
@@ -69,4 +69,4 @@ def test_signals_of_too_many_members_and_of_the_member_itself_are_ignored() -> N
     assert one.on_joined(0.0, "f" * 16) == []
     for sender in "f" * 16, "0" * 16:
         (ignored,) = one.on_signal(0.0, sender, Wanted())
-        assert isinstance(ignored, Ignored)
+        assert isinstance(ignored, SignalIgnored)

@@ -272,8 +272,8 @@ class Mesh:
                 case negotiation.SendBody(peer, body):
                     if introducer := self._room.route(peer):
                         introducer.signal(peer, write_body(self._authenticator.sign(peer, body)))
-                case negotiation.Ignored(peer, reason):
-                    self._callbacks.emit(SignalIgnored(peer, reason))
+                case SignalIgnored():
+                    self._callbacks.emit(action)
                 case _:
                     self._execute_on_connection(action)
 

@@ -29,6 +29,7 @@ import msgspec
 
 from wraft.transport.common import LossReason
 from wraft.transport.common.unstable.dialing import retry_delay
+from wraft.transport.webrtc._events import SignalIgnored
 from wraft.transport.webrtc._signalling.signals import (
     Answer,
     Body,
@@ -201,7 +202,9 @@ class Negotiator:
         known = None if sender == self._member else self._find_or_add(sender)
         if known is None:
             return [
-                Ignored(sender, "it has this member's own id, or the room has too many members")
+                SignalIgnored(
+                    sender, "it has this member's own id, or the room has too many members"
+                )
             ]
         actions = [] if known.present else self.on_joined(now, sender)
         match body:
@@ -373,7 +376,7 @@ class PeerNegotiation:
     def on_offer(self, now: float, body: Offer) -> list[Action]:
         """Accept an offer, or ask first whether the peer has lost the present connection."""
         if self._is_offerer:
-            return [Ignored(self.peer, "an offer from the member with the larger id")]
+            return [SignalIgnored(self.peer, "an offer from the member with the larger id")]
         if not self.is_accepted or not self._seen.add(body.offer):
             return []
         if self.stage is Stage.IDLE:
@@ -402,7 +405,9 @@ class PeerNegotiation:
         """Make an offer, or ask first whether the peer has lost the current one."""
         if not self._is_offerer:
             return [
-                Ignored(self.peer, "a request for an offer from the member with the smaller id")
+                SignalIgnored(
+                    self.peer, "a request for an offer from the member with the smaller id"
+                )
             ]
         if self.stage is Stage.IDLE:
             # The next offer has its time, which no number of requests brings forward.
@@ -579,14 +584,7 @@ class SendBody(msgspec.Struct, frozen=True):
     body: Body
 
 
-class Ignored(msgspec.Struct, frozen=True):
-    """A signal of the peer was invalid, and was ignored."""
-
-    peer: str
-    reason: str
-
-
-Action = MakeOffer | MakeAnswer | TakeAnswer | TakeCandidate | Drop | SendBody | Ignored
+Action = MakeOffer | MakeAnswer | TakeAnswer | TakeCandidate | Drop | SendBody | SignalIgnored
 
 
 # -------------------------------------------------------------------------------- the ids of offers
