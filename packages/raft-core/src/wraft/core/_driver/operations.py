@@ -9,6 +9,8 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final, TypeAlias
 
+from msgspec import Struct
+
 from wraft.core._consensus.effects import OperationRequested
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._types import Index, NodeId
@@ -23,12 +25,7 @@ from wraft.core._wire.messages import (
     OperationReply,
     TransferRequest,
 )
-from wraft.core.errors import (
-    NoLeader,
-    OperationRefused,
-    OutcomeUnknown,
-    RaftError,
-)
+from wraft.core.errors import NoLeader, OperationRefused, OutcomeUnknown, RaftError
 
 OperationDone: TypeAlias = Callable[[Index | NodeId | RaftError], None]
 """Called once: with the index of the new configuration, with the new leader, or with an error."""
@@ -37,37 +34,22 @@ _MADE: Final = 0
 """In ``_Pending.unanswered``: the change is in a log, whichever attempt put it there."""
 
 
-class _Pending:
+class _Pending(Struct):
     """An operation without an answer. A transfer has no ``change``."""
 
-    __slots__ = (
-        "attempt",
-        "change",
-        "done",
-        "expected_change",
-        "expected_index",
-        "expires",
-        "leader_before",
-        "reason",
-        "retry_at",
-        "to",
-        "unanswered",
-    )
-
-    def __init__(self, expires: float, done: OperationDone) -> None:
-        self.expires = expires
-        self.retry_at = inf
-        self.done = done
-        self.attempt = 0
-        self.unanswered: set[int] = set()
-        """The attempts that may take effect, because no reply has said otherwise."""
-        self.reason = ""
-        """Why the latest attempt changed nothing."""
-        self.change: MembersChange | None = None
-        self.expected_change = ""
-        self.expected_index: Index = 0
-        self.to: NodeId | None = None
-        self.leader_before: NodeId | None = None
+    expires: float
+    done: OperationDone
+    change: MembersChange | None = None
+    expected_change: str = ""
+    expected_index: Index = 0
+    to: NodeId | None = None
+    leader_before: NodeId | None = None
+    retry_at: float = inf
+    attempt: int = 0
+    unanswered: set[int] = set()
+    """The attempts that may take effect, because no reply has said otherwise."""
+    reason: str = ""
+    """Why the latest attempt changed nothing."""
 
 
 class Operations(Timed):
@@ -101,11 +83,7 @@ class Operations(Timed):
         :param known: the latest change that this member knows
         :param expected_index: the index of the configuration to change, or 0 for any
         """
-        item = _Pending(now + timeout, done)
-        item.change = change
-        item.expected_change = known
-        item.expected_index = expected_index
-        return self._add(item, now)
+        return self._add(_Pending(now + timeout, done, change, known, expected_index), now)
 
     def transfer(
         self,
@@ -117,10 +95,7 @@ class Operations(Timed):
         done: OperationDone,
     ) -> tuple[str, OperationRequested]:
         """Start a transfer from the current ``leader`` to another member, as ``change`` does."""
-        item = _Pending(now + timeout, done)
-        item.to = to
-        item.leader_before = leader
-        return self._add(item, now)
+        return self._add(_Pending(now + timeout, done, to=to, leader_before=leader), now)
 
     def on_replies(self, replies: Sequence[OperationReply], now: float) -> list[OperationRequested]:
         """Handle the leader's replies, and return the requests to retry immediately."""

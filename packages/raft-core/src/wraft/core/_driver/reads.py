@@ -9,6 +9,8 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import Final, TypeAlias
 
+from msgspec import Struct
+
 from wraft.core._consensus.effects import ReadRequested
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._types import NodeId, RequestId
@@ -21,27 +23,21 @@ MAX_REQUESTS: Final = 8
 """How many requests can be in flight. Each costs a round of heartbeats."""
 
 
-class PendingRead:
+class PendingRead(Struct, eq=False):
     """One read."""
 
-    __slots__ = ("done", "expires")
-
-    def __init__(self, done: ReadDone, expires: float) -> None:
-        self.done = done
-        self.expires = expires
+    done: ReadDone
+    expires: float
 
 
-class _Request:
+class _Request(Struct):
     """A request to the leader, and the reads that it serves.
 
     ``retry_at`` is ``inf`` once the reads have joined a later request. A late reply still counts.
     """
 
-    __slots__ = ("reads", "retry_at")
-
-    def __init__(self, reads: list[PendingRead], retry_at: float) -> None:
-        self.reads = reads
-        self.retry_at = retry_at
+    reads: list[PendingRead]
+    retry_at: float
 
 
 class PendingReads(Timed):

@@ -9,6 +9,8 @@ from functools import partial
 from random import Random
 from typing import NamedTuple
 
+from msgspec import Struct
+
 from wraft.core import NodeId, is_keeper
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import VoteReply
@@ -22,15 +24,12 @@ Reply = Callable[[bytes], object]
 """Sends a keeper's reply to the incarnation that made the request."""
 
 
-class _LinkState:
+class _LinkState(Struct):
     """Each link has its own generator, so that its n-th message does not depend on other links."""
 
-    __slots__ = ("last_arrival", "rng", "sent")
-
-    def __init__(self, rng: Random) -> None:
-        self.rng = rng
-        self.sent = 0
-        self.last_arrival = 0.0
+    rng: Random
+    sent: int = 0
+    last_arrival: float = 0.0
 
 
 class _Packet(NamedTuple):
