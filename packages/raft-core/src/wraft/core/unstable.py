@@ -74,6 +74,7 @@ if TYPE_CHECKING:
         KeeperState,
         is_removed,
     )
+    from wraft.core._node import finish
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.copying import copy_of
@@ -117,6 +118,7 @@ else:
             "MAX_FETCH_BYTES",
             "is_removed",
         ],
+        "_node": ["finish"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.copying": ["copy_of"],

@@ -34,7 +34,7 @@ from wraft.core import (
 )
 from wraft.core.errors import NondeterminismError
 from wraft.core.interfaces import S_co
-from wraft.core.unstable import check_number, check_type
+from wraft.core.unstable import check_number, check_type, finish
 from wraft.node._client.client import Client
 from wraft.node._member.member import Member
 from wraft.node._member.network import Network, keeper_part, parts_of
@@ -516,19 +516,6 @@ class RunningMember(Generic[S_co]):
             if self._started.done():
                 raise
             self._started.set_exception(error)
-
-
-async def finish(task: asyncio.Task[None]) -> None:
-    """Wait until a task has ended. A cancellation of the caller is raised only after that."""
-    cancelled: asyncio.CancelledError | None = None
-    while not task.done():
-        try:
-            await asyncio.wait({task})
-        except asyncio.CancelledError as error:
-            cancelled = error
-    task.result()
-    if cancelled is not None:
-        raise cancelled
 
 
 # --- partitions -----------------------------------------------------------------------------------

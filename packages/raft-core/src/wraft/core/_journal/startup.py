@@ -30,7 +30,7 @@ from wraft.core._journal.records import (
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Contents
 from wraft.core._types import CLOSED, CONFIGURATION, NodeId, Release
-from wraft.core._wire.records import Incarnation, Step, encode_record
+from wraft.core._wire.records import Incarnation
 from wraft.core.errors import InvalidConfig, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
 
@@ -190,9 +190,7 @@ async def record_start(storage: Storage, restored: Restored, nonce: str) -> Stor
     nonces = (*before.nonces, nonce)[-MAX_NONCES:]
     incarnation = replace(before, start=before.start + 1, nonces=nonces)
     sequence = restored.sequence + 1
-    record = encode_record(
-        Step(sequence, restored.term, restored.voted_for, 0, (), incarnation=incarnation)
-    )
+    record = synced_record(sequence, restored.term, restored.voted_for, incarnation)
     try:
         await append_and_wait(storage, record)
     except StorageFailed as error:

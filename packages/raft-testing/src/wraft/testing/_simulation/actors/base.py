@@ -4,7 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from random import Random
 
-from wraft.core import NodeId
+from wraft.core import NodeId, RaftError
 from wraft.testing._simulation.cluster import SimulatedCluster
 
 
@@ -31,3 +31,7 @@ class Actor(ABC):
                 action(name, rng)
 
         self._events.repeat(kind, mean, act)
+
+    def _record_end(self, request: str, reply: object) -> None:
+        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
+        self._cluster.record(f"{request}: {outcome}")

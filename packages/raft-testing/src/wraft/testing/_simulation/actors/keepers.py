@@ -6,7 +6,6 @@ from random import Random
 
 from wraft.core import NodeId
 from wraft.core._wire.messages import MembersChange
-from wraft.core.errors import RaftError
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.actors.clients import Writers
 from wraft.testing._simulation.actors.faults import Partitions, links_between
@@ -57,10 +56,6 @@ class Keepers(Actor):
         request = "replace keepers" if member.driver.raft.configuration.keepers else "first keepers"
         done = partial(self._record_end, request)
         member.driver.change_members(MembersChange(keepers=keepers), 0, CHANGE_TIMEOUT, done)
-
-    def _record_end(self, request: str, reply: object) -> None:
-        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
-        self._cluster.record(f"{request}: {outcome}")
 
     def _duel(self, rng: Random) -> None:
         cluster = self._cluster

@@ -9,7 +9,6 @@ from wraft.core import NodeId
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._driver.driver import Driver
 from wraft.core._wire.messages import MembersChange
-from wraft.core.errors import RaftError
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.ledgers import PROGRAMS, is_deep
 from wraft.testing._simulation.profiles import CHANGE_TIMEOUT
@@ -75,10 +74,6 @@ class Operators(Actor):
         self._cluster.record("transfer", driver.raft.node_id, to)
         timeout = self._cluster.config.propose_timeout
         driver.transfer_leadership(to, timeout, partial(self._record_end, "transfer"))
-
-    def _record_end(self, request: str, reply: object) -> None:
-        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
-        self._cluster.record(f"{request}: {outcome}")
 
 
 _DOWNGRADES = 0.2
