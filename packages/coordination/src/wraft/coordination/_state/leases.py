@@ -60,17 +60,12 @@ class Leases(Struct, dict=True):
     of_keys: dict[str, int] = {}
     """The lease of each key that has one."""
     granted_size: int = 0
-    """The part of `size` that is not for keys."""
+    """What the leases count toward the quota, except for those in `keys_size`."""
     keys_size: int = 0
 
     def __post_init__(self) -> None:
         self._changed: dict[Timer, float | None] | None = None
         """For `changed_timers`. Only a leader has it, so snapshots omit it."""
-
-    @property
-    def size(self) -> int:
-        """What the leases count toward the quota."""
-        return self.granted_size + self.keys_size
 
     def start(self, number: int, lease: Lease) -> None:
         """Add a lease."""

@@ -6,7 +6,7 @@ the storage fills up and a restart has more entries to replay.
 
 from collections.abc import Callable
 from math import ceil
-from typing import Any, Final, Protocol, TypeAlias
+from typing import Final, Protocol, TypeAlias
 from zlib import crc32
 
 from wraft.core._config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
@@ -58,7 +58,7 @@ class JournalWriter:
         """Store a new incarnation, term or vote, without waiting for the write."""
         self._sequence += 1
         record = synced_record(self._sequence, term, voted_for, new)
-        self._storage.append(record, _ignore, sync=True)
+        self._storage.append(record, lambda _: None, sync=True)
 
     def write_digest(self, index: Index, digest: Digest, evidence: Index, done: Done) -> None:
         """Store the digest of the state after entry ``index``."""
@@ -77,10 +77,6 @@ class JournalWriter:
         record = checkpoint_record(self._sequence, self._node_id, checkpoint, evidence)
         self.compaction.on_checkpoint(len(record), checkpoint.snapshot.index)
         self._storage.checkpoint(record, done)
-
-
-def _ignore(_: Any) -> None:
-    pass
 
 
 _CHECK_INTERVAL: Final = 32 * 1024

@@ -21,7 +21,6 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 from itertools import count
 from random import SystemRandom
-from types import TracebackType
 from typing import Any, Final, Generic, Protocol, Self, TypeVar, get_type_hints, overload
 
 from msgspec import DecodeError
@@ -262,12 +261,7 @@ class Client(Generic[S_co]):
                 thread = self._own_thread = LoopThread(self)
         thread.wait_until_entered()
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         """Disconnect and stop the background thread."""
         if self._own_thread is not None and self._own_thread.is_alive:
             self._own_thread.stop()

@@ -10,7 +10,7 @@ import secrets
 import socket
 import ssl
 from collections.abc import AsyncIterator, Iterator, Sequence
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from contextlib import asynccontextmanager, suppress
 from typing import Any, Final, Literal, NamedTuple
 from urllib.parse import urlsplit
 
@@ -428,9 +428,7 @@ class _End(asyncio.DatagramProtocol):
 
 async def use_relay(server: IceUrl) -> None:
     """Send packets between two relayed addresses."""
-    async with AsyncExitStack() as stack:
-        one, first = await stack.enter_async_context(_relayed_address(server))
-        two, second = await stack.enter_async_context(_relayed_address(server))
+    async with _relayed_address(server) as (one, first), _relayed_address(server) as (two, second):
         with suppress(TimeoutError):
             async with asyncio.timeout(_RELAY_TIMEOUT):
                 while not (first.received.is_set() and second.received.is_set()):

@@ -204,11 +204,6 @@ class IntroducerTransport(Protocol):
         """The state of each introducer."""
         ...
 
-    @property
-    def error(self) -> str | None:
-        """The introducer's error message, or None."""
-        ...
-
 
 @runtime_checkable
 class TransportWithStats(Transport, Protocol):

@@ -21,11 +21,6 @@ from wraft.node._errors import UnknownState
 GROUP: Final = "wraft.states"
 
 
-def installed_states() -> dict[str, str]:
-    """Return "module:Class" for the name of each installed State."""
-    return {point.name: point.value for point in entry_points(group=GROUP)}
-
-
 def load_state(name: str) -> State:
     """Create a new, empty state.
 
@@ -34,7 +29,7 @@ def load_state(name: str) -> State:
     :param name: the name of an installed State, or "module:Class"
     :raises UnknownState: there is no such State, or it cannot be created without arguments
     """
-    installed = installed_states()
+    installed = {point.name: point.value for point in entry_points(group=GROUP)}
     reference = installed.get(name, name)
     module_name, colon, attributes = str(reference).partition(":")
     if not colon or not module_name or not attributes:
