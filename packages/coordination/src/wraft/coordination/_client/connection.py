@@ -82,23 +82,19 @@ class NodeConnection:
         return self._node.node_id
 
     async def propose(self, command: Command, /) -> int:
-        """See `MemberConnection`."""
         result: int = await self._node.propose(command)
         return result
 
     async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
-        """See `MemberConnection`."""
         results: list[int | RaftError] = await self._node.propose_many(commands)
         return results
 
     async def query(self, query: Query[T], /) -> T:
-        """See `MemberConnection`."""
         # As callbacks of `read`, all concurrent queries would run in one step of the member.
         await self._node.read(lambda _: None)
         return query.answer(self._state)
 
     async def wait(self, query: Query[T | None], /) -> T:
-        """See `MemberConnection`."""
         asked: object = query
         if isinstance(asked, GetChanges):
             return cast("T", await self._wait_for_changes(asked))
@@ -114,7 +110,6 @@ class NodeConnection:
         return await _wait_for_answer(self._node, self._state, ChangesOrProgress(query))
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
-        """See `MemberConnection`."""
         return self._node.blocking().call(start)
 
 

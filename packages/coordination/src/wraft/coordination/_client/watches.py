@@ -34,7 +34,6 @@ class Watch:
         """One per process, because a forked child has a different event loop."""
 
     def __aiter__(self) -> Self:
-        """Return the watch."""
         return self
 
     async def __anext__(self) -> Entry:
@@ -94,7 +93,6 @@ class Mirror(Mapping[str, str]):
         self._error = "it has not started: use it in a `with` block"
 
     def __getitem__(self, key: str) -> str:
-        """Return a value."""
         return self._current()[key]
 
     def __iter__(self) -> Iterator[str]:
@@ -102,7 +100,6 @@ class Mirror(Mapping[str, str]):
         return iter(self._current())
 
     def __len__(self) -> int:
-        """Return the number of keys."""
         return len(self._current())
 
     def items(self) -> ItemsView[str, str]:

@@ -68,7 +68,6 @@ class Leases(Struct, dict=True):
         """For `changed_timers`. Only a leader has it, so snapshots omit it."""
 
     def start(self, number: int, lease: Lease) -> None:
-        """Add a lease."""
         self.by_number[number] = lease
         self._count(lease, LEASE)
         self._note((number, 0), lease.ttl)

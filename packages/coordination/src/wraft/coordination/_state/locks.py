@@ -41,7 +41,6 @@ class Locks(Struct):
     """What the claims count toward the quota."""
 
     def find(self, name: str, lease: int, number: int) -> Claim | None:
-        """Return a claim, or None."""
         line, key = self.by_name.get(name), claim_id(lease, number)
         return None if line is None else line.holders.get(key) or line.waiting.get(key)
 

@@ -76,7 +76,6 @@ class GetRevision(Struct, frozen=True, array_like=True, tag="revision"):
     """Ask for the revision of the state."""
 
     def answer(self, state: Coordination, /) -> int:
-        """Return the revision."""
         return state.revision
 
 

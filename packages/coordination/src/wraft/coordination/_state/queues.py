@@ -50,12 +50,10 @@ class Queues(Struct):
     """What the claims count toward the quota."""
 
     def find(self, name: str, lease: int, number: int) -> Taker | None:
-        """Return a claim, or None."""
         queue, key = self.by_name.get(name), claim_id(lease, number)
         return None if queue is None else queue.working.get(key) or queue.waiting.get(key)
 
     def push(self, name: str, item: Item) -> None:
-        """Add an item."""
         heappush(self.by_name.setdefault(name, Queue()).items, item)
         self.items_size += entry_size(name, item.value)
         self._assign(name)

@@ -77,7 +77,6 @@ class Store(Struct, dict=True):
             yield entries[key]
 
     def put(self, key: str, value: str, revision: int) -> None:
-        """Set a key."""
         old = self.entries.get(key)
         if old is None:
             self._keys.add(key)

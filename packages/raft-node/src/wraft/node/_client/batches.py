@@ -170,7 +170,6 @@ class Batches:
             await asyncio.sleep(0.005)
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:
-        """Fail all pending proposals."""
         self._proposals.fail_all(error)
         self._cancel_timer()
 

@@ -748,7 +748,6 @@ class PendingQueries:
         self._is_connected = False
 
     def fail_all(self, error: Callable[[], errors.RaftError]) -> None:
-        """Fail all pending queries."""
         for pending in self._pending.values():
             if not pending.answered.done():
                 pending.answered.set_exception(error())

@@ -335,12 +335,10 @@ class ServedClient:
             self.close("this client reads too slowly")
 
     def close(self, reason: str) -> None:
-        """Close the connection."""
         self._connection.close(reason)
         self.on_closed()
 
     def on_closed(self) -> None:
-        """The connection has ended."""
         self._forget(self)
         if self._port is not None:
             self._port.close()
@@ -350,7 +348,6 @@ class ServedClient:
     # --- what the client sends --------------------------------------------------------------------
 
     def on_message(self, message: bytes) -> None:
-        """Handle a message from the client."""
         if monotonic() >= self._until:
             self.close(self._dismissal or "this member has to check the token again")
             return
@@ -498,18 +495,15 @@ class ServedClient:
     # --- results of its proposals -----------------------------------------------------------------
 
     def on_answers(self, answers: Sequence[Answer]) -> None:
-        """See `RemoteClient`."""
         self.send(Answers(tuple(answers)))
 
     def on_applied(
         self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
     ) -> None:
-        """See `RemoteClient`."""
         has_expired = any(outcome.status == EXPIRED for outcome in outcomes)
         self.send(Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b""))
 
     def on_snapshot_installed(self) -> None:
-        """See `RemoteClient`."""
         self.send(SnapshotInstalled())
 
 

@@ -81,7 +81,6 @@ class LocalConnector:
     async def connect(
         self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
     ) -> LocalConnection:
-        """See `Connector`."""
         if not hasattr(socket, "AF_UNIX"):
             raise NotRunning("this system has no Unix sockets: give the address of a member")
         try:
