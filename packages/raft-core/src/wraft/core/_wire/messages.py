@@ -161,8 +161,7 @@ class TimeoutNow(Struct, frozen=True, array_like=True, tag=11, gc=False):
     term: Term
 
 
-# --- the logs of keepers (``wraft.core._keeper``)
-# --------------------------------------------------
+# --- the logs of keepers (``wraft.core._keeper``) -------------------------------------------------
 
 
 class FetchLog(Struct, frozen=True, array_like=True, tag=22, gc=False):
@@ -422,8 +421,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     commit_index: Index
 
 
-# --- application messages, which are not replicated (``_driver.datagrams``)
-# ------------------------
+# --- application messages, which are not replicated (``_driver.datagrams``) -----------------------
 
 
 MAX_DATAGRAM_BYTES: Final = 16 * 1024
@@ -449,8 +447,7 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state (``_driver.state_copies``)
-# ------------------------------------------------
+# --- copies of the state (``_driver.state_copies``) -----------------------------------------------
 
 
 @final
@@ -479,8 +476,7 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
     """The cluster's metadata at ``index``. Only the first chunk has it."""
 
 
-# --- digests of the state (``_driver.corruption``)
-# -------------------------------------------------
+# --- digests of the state (``_driver.corruption``) ------------------------------------------------
 
 
 @final
