@@ -1,7 +1,5 @@
 """The errors of this package. Calls can also raise errors from wraft.core, such as `NoLeader`."""
 
-from __future__ import annotations
-
 from wraft.core import RaftError
 
 

@@ -10,8 +10,6 @@ rules are stateless, so clients can apply them too and all members agree. Only l
 depends on the state: see `AsCaller`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from operator import attrgetter
 from typing import Any, Final, cast

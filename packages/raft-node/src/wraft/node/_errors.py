@@ -3,8 +3,6 @@
 Errors raised by a running member are in `wraft.core.errors`.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Final
 

@@ -5,8 +5,6 @@ of the entry being applied, or 0. The file is memory-mapped: updating it needs n
 processes see the update immediately, and it survives a crash of the process.
 """
 
-from __future__ import annotations
-
 import logging
 import mmap
 import shlex

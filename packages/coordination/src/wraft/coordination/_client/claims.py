@@ -1,7 +1,5 @@
 """Locks, semaphores and queues, all built on claims that are tied to a lease."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from types import TracebackType

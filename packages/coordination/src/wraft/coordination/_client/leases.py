@@ -4,8 +4,6 @@ The client measures a lease from before it requests a renewal, and the leader fr
 client is therefore the first to know that a lease may have expired, even when disconnected.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections import defaultdict

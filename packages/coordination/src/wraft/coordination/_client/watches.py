@@ -1,7 +1,5 @@
 """Follows the changes of keys: one by one with `Watch`, or in a local copy with `Mirror`."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections import defaultdict, deque

@@ -4,8 +4,6 @@ They are plain data, so that clients can send them. In JSON a command is an arra
 "colour", "red"]`.
 """
 
-from __future__ import annotations
-
 from typing import Final, TypeAlias
 
 from msgspec import Struct

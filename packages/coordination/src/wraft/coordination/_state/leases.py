@@ -1,7 +1,5 @@
 """Leases. Everything attached to a lease disappears unless the lease is renewed in time."""
 
-from __future__ import annotations
-
 from typing import Final, TypeAlias
 
 from msgspec import Struct

@@ -5,8 +5,6 @@ Its fencing token is the revision at which it got the lock, so every later holde
 so the methods that change a lock return the state's new revision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Queries, which are plain data and can be answered from any member's state."""
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final, Protocol, TypeAlias, TypeVar
 

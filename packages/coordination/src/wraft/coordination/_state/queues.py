@@ -1,7 +1,5 @@
 """Work queues. Each item is taken by one claim, and is requeued if that claim's lease ends."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from heapq import heappop, heappush
 

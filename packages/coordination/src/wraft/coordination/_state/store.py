@@ -4,8 +4,6 @@ Each change gets the next revision of the whole state, as in etcd. The history i
 changes are compacted away.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import islice, takewhile

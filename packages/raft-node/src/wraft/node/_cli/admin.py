@@ -1,7 +1,5 @@
 """`wraft init`, `members`, `transfer` and `snapshot`: administration of a running cluster."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

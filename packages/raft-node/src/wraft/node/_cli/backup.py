@@ -1,7 +1,5 @@
 """`wraft backup` saves a running cluster to a file; `wraft restore` creates a new one from it."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

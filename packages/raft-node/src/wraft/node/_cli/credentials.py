@@ -1,7 +1,5 @@
 """`wraft new` creates a cluster key; `wraft token` creates, lists and revokes client tokens."""
 
-from __future__ import annotations
-
 import datetime as dt
 import re
 import shlex

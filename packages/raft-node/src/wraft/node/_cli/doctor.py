@@ -1,7 +1,5 @@
 """`wraft doctor` diagnoses problems and suggests fixes."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

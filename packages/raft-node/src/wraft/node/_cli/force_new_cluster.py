@@ -5,8 +5,6 @@ members still have their data, so `--survivor` checks that it contains no comman
 lacks.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

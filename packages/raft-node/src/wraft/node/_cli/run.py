@@ -1,7 +1,5 @@
 """`wraft run`: parses and validates the options, then runs a member."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """`wraft propose`, `query` and `state` work with any State, using JSON for their values."""
 
-from __future__ import annotations
-
 import sys
 
 import click

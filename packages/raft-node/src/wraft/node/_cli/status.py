@@ -1,7 +1,5 @@
 """`wraft status` shows a member; `wraft wait` waits until its cluster is complete."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The options, output and exit codes that all subcommands share."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """`wraft put`, `get`, `delete`, `watch`: the key/value store of the State `coordination`."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from typing import Final, TypeVar

@@ -1,7 +1,5 @@
 """Batches a client's commands and sends them to the member that it is connected to."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Callable, Iterable, Sequence

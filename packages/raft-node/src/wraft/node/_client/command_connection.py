@@ -1,7 +1,5 @@
 """The connection over which a subcommand of `wraft` sends its requests to one member."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from typing import Any, Final, Self, TypeVar

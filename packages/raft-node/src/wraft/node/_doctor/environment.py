@@ -1,7 +1,5 @@
 """Checks of a member's environment: its machine, and the addresses of the other members."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import resource

@@ -1,7 +1,5 @@
 """Findings, and the advice about a running member that `wraft doctor` and `wraft status` give."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ one. A person might still run `init` twice, so the member first waits for the ot
 members of an existing cluster greet each new peer immediately, even without a leader.
 """
 
-from __future__ import annotations
-
 import asyncio
 from random import SystemRandom
 from typing import Any, Final

@@ -6,8 +6,6 @@ A name is "module:Class", or the name of an entry point that a package declares 
     todo = "todo.state:TodoState"
 """
 
-from __future__ import annotations
-
 import importlib
 import sys
 from importlib.metadata import entry_points

@@ -1,7 +1,5 @@
 """Logs a member's events to standard error, as text or JSON."""
 
-from __future__ import annotations
-
 import logging
 from datetime import UTC, datetime
 from typing import Any, Final

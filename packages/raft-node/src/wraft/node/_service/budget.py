@@ -1,7 +1,5 @@
 """The time and memory that the requests of one token may use on a member, over all connections."""
 
-from __future__ import annotations
-
 import asyncio
 import types
 from collections.abc import Coroutine, Generator

@@ -4,8 +4,6 @@ Commands and queries are embedded as encoded bytes, which keeps messages flat an
 to check.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Annotated, Final, Protocol, TypeAlias
 

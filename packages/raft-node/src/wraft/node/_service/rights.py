@@ -3,8 +3,6 @@
 The rules are in docs/reference/security.md. Anything without a rule is denied.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from msgspec import Struct

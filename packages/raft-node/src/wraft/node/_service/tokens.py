@@ -4,8 +4,6 @@ Each member judges expiry by its own wall clock. `Node.now` never goes backwards
 let a single wrong clock expire tokens permanently.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from math import inf
