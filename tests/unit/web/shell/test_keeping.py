@@ -9,8 +9,10 @@ import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.faults import settle
 from tests.unit.web.shell.test_new_link import has_total, make_link, meet
 from wraft.core import Status
+from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Kind
 from wraft.transport.common.unstable.cluster_key import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
@@ -18,7 +20,7 @@ from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind
 from wraft.web._shell.storage.cluster_store import delete_cluster, stored_clusters
 
-pytestmark = [pytest.mark.real_clock, pytest.mark.slow]
+pytestmark = pytest.mark.real_clock
 
 
 @pytest.fixture
@@ -186,3 +188,34 @@ async def test_a_paused_list_continues_on_the_server_and_the_others_add_what_the
     await has_total(bob, 7)
     await bob.click("add-old-version", "confirm")
     await has_total(bob, 9)
+
+
+@pytest.mark.usefixtures("keeper")
+async def test_another_copy_on_the_server_is_replaced_only_after_a_yes(devices: Devices) -> None:
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    await devices.close(ann)
+    devices.network = MemoryNetwork()
+    bob = await devices.add(bootstrap=True)
+    await bob.app.member.propose(Add(1))
+    await bob.shows("question-text", "The server has another version")
+    await bob.click("cancel")
+    await devices.close(bob)
+    await has_total(await devices.add(), 7)
+
+
+async def test_a_device_that_cannot_reach_the_server_is_not_offered_to_continue_alone(
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.001)
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    await ann.until(lambda: ann.app.member.status.configuration.settled)
+    await devices.close(ann)
+    await keeper.stop()
+    await devices.reload(ann)
+    await settle(ann, 0.05)
+    assert not ann.page.text("new-cluster-title")
+    assert not ann.page.is_shown("keeper-error"), "it does not know that the copy is gone"

@@ -52,7 +52,6 @@ async def has_total(browser: Browser, total: int) -> None:
     await browser.until(lambda: browser.app.member.state.total == total)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("durability", Durability)
 async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     devices: Devices, durability: Durability
@@ -93,7 +92,6 @@ async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     await has_total(ann, 10)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("claim", ["room id", "copied proof"])
 async def test_a_list_made_without_the_old_key_is_offered_nothing(
     devices: Devices, claim: str
@@ -120,7 +118,6 @@ async def test_a_list_made_without_the_old_key_is_offered_nothing(
         assert not one.app.member.is_owner
 
 
-@pytest.mark.slow
 async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(
     devices: Devices,
 ) -> None:
@@ -139,7 +136,6 @@ async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(
     await bob.shows("question-text", "Everybody who has this link will see")
 
 
-@pytest.mark.slow
 async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices: Devices) -> None:
     eve, ann = await meet(devices, 2)
     await eve.session.node.admin.set_metadata({CLOSED: ann.session.node.node_id.encode()})
@@ -147,7 +143,6 @@ async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices:
     assert not ann.page.is_shown("open-new-link")
 
 
-@pytest.mark.slow
 async def test_changes_wait_while_another_tab_shows_the_old_link(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -170,7 +165,6 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
     await has_total(ann, 8)
 
 
-@pytest.mark.slow
 async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
     leader, closings = ann.session.node, set[bytes | None]()
@@ -185,7 +179,6 @@ async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) ->
     await has_total(winner, 7)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "owner, step",
     [(Admin, "set_metadata"), (Admin, "prepare_successor"), (LinkRotation, "_move_changes")],
@@ -226,7 +219,6 @@ async def test_a_founder_that_crashes_after_a_step_continues_at_its_next_start(
     await has_total(ann, 8)
 
 
-@pytest.mark.slow
 async def test_a_link_is_made_although_the_click_comes_during_an_election(devices: Devices) -> None:
     ann, *_ = await meet(devices, 3, target_size=3)
     ann.session.node.admin.step_down()
@@ -238,7 +230,6 @@ async def test_a_link_is_made_although_the_click_comes_during_an_election(device
     assert ann.key != devices.key
 
 
-@pytest.mark.slow
 async def test_without_a_majority_the_new_link_starts_from_this_devices_copy(
     devices: Devices,
 ) -> None:
@@ -254,7 +245,6 @@ async def test_without_a_majority_the_new_link_starts_from_this_devices_copy(
     await has_total(bob, 8)
 
 
-@pytest.mark.slow
 async def test_text_submitted_while_waiting_under_the_old_link_is_offered(devices: Devices) -> None:
     (ann,) = await meet(devices, 1)
     make_link(ann)
@@ -271,7 +261,6 @@ async def test_text_submitted_while_waiting_under_the_old_link_is_offered(device
     assert submitted == {ann.key, other}
 
 
-@pytest.mark.slow
 async def test_a_new_link_is_offered_after_continuing_without_a_device(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
@@ -284,7 +273,6 @@ async def test_a_new_link_is_offered_after_continuing_without_a_device(devices: 
     await has_total(bob, 7)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("links", [1, 2])
 @pytest.mark.real_clock
 async def test_the_keeper_follows_also_if_it_is_away_at_first(
@@ -317,7 +305,6 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await keeper.stop()
 
 
-@pytest.mark.slow
 async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_link(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:

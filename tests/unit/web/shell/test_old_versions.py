@@ -53,7 +53,6 @@ def delete(browser: Browser) -> None:
     browser.page.click("confirm")
 
 
-@pytest.mark.slow
 async def test_no_number_of_switches_deletes_a_version(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -91,7 +90,6 @@ async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others
     await other.until(lambda: other.app.member.state.total == 7)
 
 
-@pytest.mark.slow
 async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: Devices) -> None:
     victim = await with_total(devices, 7)
     other = await switch(devices, victim, 1)
@@ -105,7 +103,6 @@ async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: 
     assert not victim.page.is_shown("old-version")
 
 
-@pytest.mark.slow
 async def test_a_version_that_does_not_fit_is_cleared_only_after_a_yes(devices: Devices) -> None:
     victim = await with_total(devices, 7)
     victim.area.quota = victim.area.used

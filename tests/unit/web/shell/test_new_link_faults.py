@@ -1,0 +1,369 @@
+"""A new link loses nothing if the browser is killed or full, or if the data has forked."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.faults import (
+    disk_of,
+    every_disk,
+    kill,
+    kill_since,
+    no_space,
+    settle,
+)
+from tests.unit.web.shell.test_keeping import listed
+from tests.unit.web.shell.test_new_link import has_total, make_link, meet
+from tests.unit.web.shell.test_old_versions import delete, offered
+from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
+from tests.waiting import eventually
+from wraft.transport.common import Durability, new_key
+
+
+def is_old_version(key: str) -> bool:
+    return key.startswith("raft-web-old/")
+
+
+async def follow_the_page(devices: Devices, browser: Browser, total: int) -> None:
+    """Go wherever the page leads, until it has saved this total."""
+
+    def has_arrived() -> bool:
+        page = browser.page
+        if page.is_shown("open-new-link"):
+            page.click("open-new-link")
+        is_paused = page.is_shown("new-cluster-options")
+        return is_paused or devices.tasks[browser].done() or browser.app.member.state.total >= total
+
+    await browser.until(has_arrived)
+    if browser.page.is_shown("new-cluster-options"):  # It cannot know what its journal has lost.
+        await browser.click("new-cluster-options", "force-new-cluster", "confirm")
+        await browser.until(devices.tasks[browser].done)
+    if devices.tasks[browser].done():
+        await devices.restarts(browser)
+    await has_total(browser, total)
+
+
+# --- the device that makes the link ---------------------------------------------------------------
+
+
+@pytest.mark.parametrize("loses_local_storage", [pytest.param(False, marks=pytest.mark.slow), True])
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_browser_that_is_killed_at_any_moment_of_a_new_link_continues(
+    devices: Devices, durability: Durability, *, loses_local_storage: bool
+) -> None:
+    devices.key = new_key(durability)
+    (ann,) = await meet(devices, 1)
+    await devices.reload(ann)
+    await settle(ann)
+    with every_disk(ann) as disks:
+        make_link(ann)
+        await ann.until(devices.tasks[ann].done)
+    if loses_local_storage:
+        disks = [disk._replace(items=disks[0].items) for disk in disks]
+    keys = []
+    for disk in (one for n, one in enumerate(disks) if one not in disks[:n]):
+        await kill(devices, ann, disk)
+        await devices.open(ann, devices.key)
+        ann.app.member.propose(Add(1))
+        await follow_the_page(devices, ann, 8)
+        keys.append(ann.key)
+    assert len(set(keys) - {devices.key}) == 1, "there is only one new link"
+    assert keys[-1] != devices.key, "the old link must not open again"
+
+
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_new_link_that_was_shown_survives_a_killed_browser(
+    devices: Devices, durability: Durability
+) -> None:
+    devices.key = new_key(durability)
+    (ann,) = await meet(devices, 1)
+    before = disk_of(ann)
+    make_link(ann)
+    await devices.restarts(ann)
+    await kill_since(devices, ann, before)
+    await devices.reload(ann)
+    await ann.shows("message", "This is the new link.")
+    assert await ann.app.member.propose(Add(1)) == 8
+
+
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_repeated_move_does_not_overwrite_the_new_link(
+    devices: Devices, durability: Durability
+) -> None:
+    devices.key = new_key(durability)
+    (ann,) = await meet(devices, 1)
+    before = disk_of(ann)
+    make_link(ann)
+    await devices.restarts(ann)
+    await ann.app.member.propose(Add(1))
+    second = ann.key
+    make_link(ann)
+    await devices.restarts(ann)
+    third = ann.key
+    await kill_since(devices, ann, before)
+    await devices.open(ann, devices.key)
+    for key in second, third:
+        await devices.restarts(ann)
+        assert ann.key == key
+    await has_total(ann, 8)
+
+
+async def test_a_second_click_does_not_replace_the_key_of_the_new_link(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    before = disk_of(ann)
+    ann.page.window.document.hidden = True  # The dialog stays until the next drawing.
+    make_link(ann)
+    await eventually(lambda: ann.app.member.status.closed)
+    ann.page.click("make-link")
+    await devices.restarts(ann)
+    key = ann.key
+    await kill_since(devices, ann, before)
+    await devices.open(ann, devices.key)
+    await devices.restarts(ann)
+    assert ann.key == key
+
+
+async def test_an_old_link_stays_listed_and_is_offered_nothing_newer(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    keys = []
+    for _ in range(2):
+        make_link(ann)
+        await devices.restarts(ann)
+        await ann.app.member.propose(Add(1))
+        keys.append(ann.key)
+    await devices.open(ann, keys[0])
+    await settle(ann, 1)
+    assert not ann.page.is_shown("old-version")
+    assert len(await listed(ann)) == 3
+
+
+async def test_a_link_is_not_closed_if_the_new_key_cannot_be_stored(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    with no_space(ann, lambda _: True):
+        make_link(ann)
+        await ann.shows("new-link-error", "Nothing was changed: this browser has no space")
+    assert await ann.app.member.propose(Add(1)) == 8
+
+
+async def test_a_link_is_not_closed_if_its_data_cannot_be_copied(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    ann.app.member.propose(Add(2**64 - 1))  # The total no longer fits into a snapshot.
+    await has_total(ann, 2**64 + 6)
+    make_link(ann)
+    await ann.shows("new-link-error", "Nothing was changed: the app has a bug")
+    assert not ann.page.is_shown("old-link")
+
+
+async def test_a_link_is_not_made_from_data_that_may_be_wrong(
+    devices: Devices,
+    edit: Any,  # noqa: F811
+) -> None:
+    (ann,) = await meet(devices, 1)
+    edit()
+    await devices.reload(ann)
+    await ann.shows("saving", "What you see may be wrong.")
+    await ann.shows("role", "leader")
+    make_link(ann)
+    await ann.shows("new-link-error", "this page may not show the right data")
+
+
+async def test_a_device_stays_at_the_old_link_until_it_can_store_the_new_one(
+    devices: Devices,
+) -> None:
+    (ann,) = await meet(devices, 1)
+    with no_space(ann, lambda key: ann.store.name not in key):
+        make_link(ann)
+        await ann.shows("message", "This device cannot use the new link")
+        await settle(ann)
+        assert not devices.tasks[ann].done()
+    ann.app.member.propose(Add(1))
+    await follow_the_page(devices, ann, 8)
+    await ann.shows("message", "This is the new link.")
+
+
+async def test_changes_are_not_moved_into_a_link_that_another_tab_runs(
+    devices: Devices, other_tab: set[str]
+) -> None:
+    (ann,) = await meet(devices, 1)
+    make_link(ann)
+    await devices.restarts(ann)
+    other_tab.add(ann.store.name)
+    await devices.open(ann, devices.key)
+    ann.app.member.propose(Add(1))
+    await ann.click("open-new-link")
+    await devices.restarts(ann)
+    await ann.click("add-left-behind")
+    assert ann.app.member.state.total == 7
+    await devices.restarts(ann)
+    await has_total(ann, 8)
+
+
+async def test_changes_that_move_to_the_new_link_are_not_undone_by_its_recovery(
+    devices: Devices,
+) -> None:
+    (ann,) = await meet(devices, 1)
+    with every_disk(ann) as disks:
+        make_link(ann)
+        await devices.restarts(ann)
+    # Browsers write the keys of local storage to disk in any order.
+    items = {key: text for key, text in disks[-1].items.items() if ann.store.name not in key}
+    await kill(devices, ann, disks[-1]._replace(items=items))
+    await devices.open(ann, devices.key)
+    ann.app.member.propose(Add(1))
+    await follow_the_page(devices, ann, 8)
+
+
+# --- a device that gets the link later ------------------------------------------------------------
+
+
+async def miss_the_new_link(devices: Devices) -> tuple[Browser, str]:
+    """Return a device that has the total 7 under the old link, and the key of the new one."""
+    ann, bob = await meet(devices, 2)
+    await devices.close(bob)
+    await ann.app.member.propose(Add(-7))
+    make_link(ann)
+    await devices.restarts(ann)
+    return bob, ann.key
+
+
+async def test_the_copy_under_the_old_link_is_offered_until_the_user_deletes_it(
+    devices: Devices,
+) -> None:
+    bob, key = await miss_the_new_link(devices)
+    await devices.open(bob, key)
+    await bob.shows("old-version", "kept its earlier version")
+    assert offered(bob) == 7
+    delete(bob)
+    await devices.reload(bob)
+    await settle(bob)
+    assert not bob.page.is_shown("old-version")
+
+
+@pytest.mark.parametrize("obstacle", ["no space", "another tab"])
+async def test_a_copy_that_could_not_be_taken_from_the_old_link_is_offered_at_the_next_start(
+    devices: Devices, other_tab: set[str], obstacle: str
+) -> None:
+    bob, key = await miss_the_new_link(devices)
+    if obstacle == "another tab":
+        other_tab.add(bob.store.name)
+    with no_space(bob, lambda key: obstacle == "no space" and is_old_version(key)):
+        await devices.open(bob, key)
+        await settle(bob)
+    assert not bob.page.is_shown("old-version")
+    other_tab.clear()
+    await devices.reload(bob)
+    await bob.shows("old-version", "kept its earlier version")
+    assert offered(bob) == 7
+
+
+async def set_aside(devices: Devices, browser: Browser) -> None:
+    """Let it set its copy aside and join again, as a device does that finds that it was cloned."""
+    browser.session.node._started().on_superseded()
+    await devices.restarts(browser)
+
+
+@pytest.mark.parametrize("fault", ["no space", "killed"])
+async def test_a_version_that_was_set_aside_follows_to_the_new_link(
+    devices: Devices, fault: str
+) -> None:
+    ann, bob = await meet(devices, 2)
+    before = disk_of(bob)
+    await set_aside(devices, bob)
+    await bob.shows("saving", "Saved on 2 devices.")
+    make_link(ann)
+    await bob.shows("old-link", "Ask for the new link.")
+    await devices.restarts(ann)
+    if fault == "killed":
+        await kill_since(devices, bob, before)
+    else:
+        with no_space(bob, is_old_version):
+            await devices.open(bob, ann.key)
+            await settle(bob)
+    await devices.open(bob, ann.key)
+    await bob.shows("old-version", "A copy of this device was used")
+    assert offered(bob) == 7
+
+
+# --- forks ----------------------------------------------------------------------------------------
+
+
+async def fork(devices: Devices) -> tuple[Browser, Browser]:
+    """Return two devices that have each made a new link, with the totals 7 and 8."""
+    ann, bob = await meet(devices, 2)
+    await devices.close(ann)
+    await bob.shows("new-cluster-title", "If the others never return")
+    await bob.click("panel-toggle", "force-new-cluster", "confirm")
+    await devices.restarts(bob)
+    await bob.app.member.propose(Add(1))
+    make_link(bob)
+    await devices.restarts(bob)
+    await devices.reload(ann)
+    await ann.shows("role", "leader")
+    make_link(ann)
+    await devices.restarts(ann)
+    return ann, bob
+
+
+async def test_a_fork_is_offered_again_whenever_it_has_changed(devices: Devices) -> None:
+    ann, bob = await fork(devices)
+    own = bob.key
+    for total in 8, 9:
+        await devices.open(bob, ann.key)
+        await settle(bob)
+        totals = []
+        while bob.page.is_shown("old-version"):
+            totals.append(offered(bob))
+            delete(bob)
+        assert max(totals, default=0) == total
+        await devices.open(bob, own)
+        await bob.app.member.propose(Add(1))
+
+
+async def test_a_fork_stays_usable_and_keeps_its_versions_after_its_changes_were_added(
+    devices: Devices,
+) -> None:
+    ann, bob = await fork(devices)
+    own, devices.key, devices.network = bob.key, bob.key, bob.network
+    cat = await devices.add()
+    await has_total(cat, 8)
+    await set_aside(devices, cat)
+    await cat.shows("saving", "Saved on 2 devices.")
+    await devices.close(bob)
+    cat.app.member.propose(Add(20))
+    await devices.open(cat, ann.key)
+    await cat.click("add-left-behind")
+    await devices.restarts(cat)
+    assert cat.key == ann.key
+    await has_total(ann, 27)
+    await devices.open(cat, own)
+    await settle(cat)
+    assert not cat.page.is_shown("old-link")
+    assert offered(cat) == 8
+
+
+async def test_a_fork_is_offered_a_change_to_a_borrowed_state(devices: Devices) -> None:
+    ann, bob = await fork(devices)
+    devices.key, devices.network = bob.key, bob.network
+    await has_total(await devices.add(), 8)
+    await devices.close(bob)  # the only voter
+    cat = await devices.add()
+    cat.app.member.propose(Add(20))
+    await devices.open(cat, ann.key)
+    await cat.click("add-left-behind")
+    await devices.restarts(cat)
+    await has_total(ann, 27)
+
+
+async def test_a_link_that_was_closed_is_never_offered_as_a_new_cluster(devices: Devices) -> None:
+    ann, away, eve = await meet(devices, 3)
+    await devices.close(away)
+    make_link(ann)
+    await eve.shows("old-link", "Ask for the new link.")
+    await devices.restarts(ann)
+    await devices.reload(away)
+    await away.shows("old-link", "made a new link")
+    await settle(away, 10)
+    assert not away.page.text("new-cluster-title")
