@@ -91,7 +91,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a tab takes a journal in local storage from a frozen tab",
-        "test_a_frozen_tab_keeps_a_journal_in_local_storage",
+        "test_a_journal_in_local_storage_is_not_taken_from_a_frozen_tab",
         "web/_shell/tab.py",
         "steal=store.durability is Durability.DISK",
         "steal=True",

@@ -140,6 +140,20 @@ async def test_an_old_link_stays_listed_and_is_offered_nothing_newer(devices: De
     assert len(await listed(ann)) == 3
 
 
+async def test_a_page_that_has_stopped_does_not_continue_to_write_a_new_link(
+    devices: Devices,
+) -> None:
+    """It no longer holds the lock, so another tab may be taking the same steps."""
+    (ann,) = await meet(devices, 1)
+    runner = ann.runner
+    ann.session.node.observe_status(lambda status: runner.stop() if status.closed else None)
+    make_link(ann)
+    await devices.tasks[ann]
+    items = dict(ann.area.items)
+    await settle(ann)
+    assert (ann.area.items, ann.messages) == (items, [])
+
+
 async def test_a_link_is_not_closed_if_the_new_key_cannot_be_stored(devices: Devices) -> None:
     (ann,) = await meet(devices, 1)
     with no_space(ann, lambda _: True):
@@ -310,16 +324,16 @@ async def fork(devices: Devices) -> tuple[Browser, Browser]:
 async def test_a_fork_is_offered_again_whenever_it_has_changed(devices: Devices) -> None:
     ann, bob = await fork(devices)
     own = bob.key
-    for total in 8, 9:
+    for expected in [8, 9], [10]:  # 8 is the total with which bob has closed the old link.
+        await bob.app.member.propose(Add(1))
         await devices.open(bob, ann.key)
         await settle(bob)
         totals = []
         while bob.page.is_shown("old-version"):
             totals.append(offered(bob))
             delete(bob)
-        assert max(totals, default=0) == total
+        assert totals == expected
         await devices.open(bob, own)
-        await bob.app.member.propose(Add(1))
 
 
 async def test_a_fork_stays_usable_and_keeps_its_versions_after_its_changes_were_added(

@@ -16,6 +16,7 @@ from tests.unit.web.shell.test_new_link_faults import is_old_version, set_aside
 from tests.unit.web.shell.test_old_versions import delete, offered, switch, with_total
 from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
 from wraft.core import Context, Node
+from wraft.core.errors import StorageFailed
 from wraft.transport.common import Durability, new_key
 
 
@@ -23,6 +24,10 @@ def delete_site_data(browser: Browser) -> None:
     browser.area.clear()
     for name in list(browser.databases.stored):
         browser.databases.evict(name)
+
+
+def missing(now: Counter, old: Counter) -> list[tuple[str, Add]]:
+    return [("rest", Add(old.total - now.total))] if old.total > now.total else []
 
 
 async def saved_total(browser: Browser, *buttons: str) -> Any:
@@ -192,9 +197,6 @@ async def test_a_new_version_does_not_overwrite_one_after_a_deletion(devices: De
 async def test_a_version_is_retired_only_when_nothing_of_it_is_missing(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def missing(now: Counter, old: Counter) -> list[tuple[str, Add]]:
-        return [("rest", Add(old.total - now.total))] if old.total > now.total else []
-
     monkeypatch.setattr(CounterApp, "missing_items", staticmethod(missing))
     ann = await with_total(devices, 7)
     for total in 2, 1:
@@ -205,6 +207,33 @@ async def test_a_version_is_retired_only_when_nothing_of_it_is_missing(
             await devices.close(other)
     await ann.app.member.propose(Add(1))
     assert await all_offered(ann) == [7]
+
+
+async def test_a_version_is_not_retired_because_of_a_state_that_may_be_wrong(
+    devices: Devices,
+    monkeypatch: pytest.MonkeyPatch,
+    edit: Any,  # noqa: F811
+) -> None:
+    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(missing))
+    ann = await with_total(devices, 7)
+    other = await switch(devices, ann, 4)
+    await devices.restarts(ann)
+    await ann.shows("saving", "Saved on 2 devices.")
+    await devices.close(other)
+    edit()
+    await devices.reload(ann)
+    await has_total(ann, 8)
+    assert await all_offered(ann) == [7]
+
+
+async def test_a_version_is_offered_even_if_the_page_cannot_start(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    await set_aside(devices, ann)
+    await devices.close(ann)
+    with patch.object(Node, "__aenter__", side_effect=StorageFailed("it is broken")):
+        await devices.reload(ann)
+    assert devices.tasks.pop(ann).exception()
+    assert offered(ann) == 7
 
 
 async def test_what_is_missing_is_added_once_even_if_two_people_add_it(devices: Devices) -> None:

@@ -70,7 +70,7 @@ async def test_a_tab_in_the_background_does_not_take_over(tabs: Tabs) -> None:
     assert await old.app.member.propose(Add(1)) == 8
 
 
-async def test_a_frozen_tab_keeps_a_journal_in_local_storage(tabs: Tabs) -> None:
+async def test_a_journal_in_local_storage_is_not_taken_from_a_frozen_tab(tabs: Tabs) -> None:
     """When it thaws, its cache of local storage could overwrite what another tab has written."""
     tabs.settings = replace(tabs.settings, durability=Durability.BROWSER)
     old = await with_data(tabs)

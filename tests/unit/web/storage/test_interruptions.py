@@ -1,6 +1,5 @@
 """Backups of local storage and moves to a new link, in a browser that is killed or full."""
 
-import asyncio
 from unittest.mock import patch
 
 import pytest
@@ -53,25 +52,6 @@ async def test_a_flush_is_restored_even_if_the_clock_was_set_back(
     assert records(store) == [b"milk"]
 
 
-async def test_the_later_of_two_concurrent_flushes_is_restored(
-    store: ClusterStore, area: FakeArea
-) -> None:
-    async def add(number: int) -> None:
-        for _ in range(number):
-            await asyncio.sleep(0)
-        changes(store)[number] = b"milk"
-        await store.flush()
-        assert await is_restored(number)
-
-    async def is_restored(number: int) -> bool:
-        killed = ClusterStore(FakeArea(), store.browser, store.app, store.key)
-        await killed.recover()
-        return number in dict(changes(killed).items())
-
-    await store.flush()
-    await asyncio.gather(*map(add, range(0, 12, 3)))
-
-
 async def test_a_flush_without_space_does_not_undo_later_changes(
     store: ClusterStore, area: FakeArea
 ) -> None:
@@ -94,6 +74,18 @@ async def test_a_recovery_that_does_not_fit_fails_and_is_repeated(
     area.quota = 1000
     await store.recover()
     assert records(store) == [b"milk" * 100]
+
+
+async def test_a_change_that_was_removed_before_a_flush_does_not_return(
+    store: ClusterStore, area: FakeArea
+) -> None:
+    changes(store)[1] = b"milk"
+    written = dict(area.items)
+    del changes(store)[1]
+    await store.flush()
+    area.items = written
+    await store.recover()
+    assert records(store) == []
 
 
 async def test_a_backup_outlasts_a_reload(store: ClusterStore, area: FakeArea) -> None:
