@@ -9,9 +9,13 @@ from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.test_keepers import MakeWorld, make_world
+from tools.harness.repository import ROOT
+from wraft.web._tools.builder.inspection import empty_view
+from wraft.web._tools.builder.project import read_app
 
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
+    from tests.browser.site import Site
 
 __all__ = ["make_world"]
 
@@ -47,7 +51,16 @@ def add_and_leave(phone: Window, title: str) -> None:
     phone.close()
 
 
-def test_a_couple_shares_a_list_although_she_first_sends_the_address(make_world: MakeWorld) -> None:
+def add_empty_view(site: Site) -> None:
+    """Let a newcomer type while waiting, as on a site that was built without `--local`."""
+    page, end = (site.folder / "todo/index.html").read_text(), 'id="raft-empty-view">'
+    site.add("/todo/", page.replace(end, end + empty_view(read_app(ROOT / "apps/todo"), print)))
+
+
+def test_a_couple_shares_a_list_although_she_first_sends_the_address(
+    make_world: MakeWorld, site: Site
+) -> None:
+    add_empty_view(site)
     ann, bob, *_ = make_world(default_kind=True).phones
     visit(ann).wait_for("running")
     ann.add("Milk")

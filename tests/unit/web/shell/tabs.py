@@ -26,10 +26,10 @@ from wraft.storage import indexeddb, localstorage
 from wraft.storage.localstorage import MemberLock
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 from wraft.web import join
-from wraft.web._shell import document
 from wraft.web._shell.page.settings import Settings
+from wraft.web._shell.ui import document
 
-_SHELL = "wraft.web._shell.shell"
+_SHELL = "wraft.web._shell.hosts.app_host"
 _EVENT_LOOP = "wraft.web._shell.runtime.pyodide_event_loop"
 
 

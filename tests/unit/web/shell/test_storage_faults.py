@@ -18,6 +18,7 @@ from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
 from wraft.core import Context, Node
 from wraft.core.errors import StorageFailed
 from wraft.transport.common import Durability, new_key
+from wraft.web.app import PageOptions
 
 
 def delete_site_data(browser: Browser) -> None:
@@ -197,7 +198,7 @@ async def test_a_new_version_does_not_overwrite_one_after_a_deletion(devices: De
 async def test_a_version_is_retired_only_when_nothing_of_it_is_missing(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(missing))
+    monkeypatch.setattr(CounterApp, "options", PageOptions(missing))
     ann = await with_total(devices, 7)
     for total in 2, 1:
         other = await switch(devices, ann, total)
@@ -214,7 +215,7 @@ async def test_a_version_is_not_retired_because_of_a_state_that_may_be_wrong(
     monkeypatch: pytest.MonkeyPatch,
     edit: Any,  # noqa: F811
 ) -> None:
-    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(missing))
+    monkeypatch.setattr(CounterApp, "options", PageOptions(missing))
     ann = await with_total(devices, 7)
     other = await switch(devices, ann, 4)
     await devices.restarts(ann)
@@ -258,7 +259,7 @@ async def test_nothing_seems_missing_before_the_device_has_joined_again(devices:
 async def test_a_version_that_cannot_be_added_stays_until_the_user_is_done(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(CounterApp, "missing_items", staticmethod(lambda *_: [("a vote", None)]))
+    monkeypatch.setattr(CounterApp, "options", PageOptions(lambda *_: [("a vote", None)]))
     _, bob = await meet(devices, 2)
     await set_aside(devices, bob)
     await bob.shows("saving", "Saved on 2 devices.")
