@@ -136,6 +136,8 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"get a --server 127.0.0.1:9 --key https://example.org/todo/?shared%23{KEY}/",
         f"get a --server 127.0.0.1:9 {KEY}",
         f"get a --data {KEY}",
+        f"force-new-cluster --data {KEY}",
+        f"restore {KEY} --data data",
         f"token {KEY}",
         f"get a --timeout {KEY}",
         f"introducer --token-secret-file {KEY}",
@@ -158,6 +160,33 @@ def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
     printed = "".join(capsys.readouterr())
     assert printed
     assert KEY[:16] not in printed
+
+
+@pytest.mark.parametrize("command", ["run --state coordination", "doctor"])
+@pytest.mark.parametrize("arguments", [f"--data {KEY}", f"--data data/{KEY.upper()}"])
+def test_the_key_cannot_name_a_data_directory(
+    command: str,
+    arguments: str,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("WRAFT_KEY", KEY)
+    assert main([*command.split(), *arguments.split()]) == ExitCode.USAGE
+    printed = "".join(capsys.readouterr())
+    assert "--data contains the cluster key" in printed
+    assert KEY not in printed.lower()
+    assert not any(tmp_path.iterdir())
+
+
+def test_the_key_cannot_name_a_member(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """Introducers and keepers see the name, and the data directory stores it."""
+    monkeypatch.setenv("WRAFT_KEY", KEY)
+    main(["run", "--state", "coordination", "--data", str(tmp_path), "--name", KEY])
+    assert "--name contains the cluster key" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("error", [BrokenPipeError(), UnicodeEncodeError("ascii", "é", 0, 1, "")])

@@ -101,7 +101,9 @@ class Subcommands(click.Group):
 
 
 def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
-    if code in {ExitCode.USAGE, ExitCode.NOT_RUNNING}:  # These echo arguments.
+    # Errors echo arguments. Other text that looks like a secret, such as a keeper's id, is none.
+    arguments = str(click.get_current_context().params)
+    if code in {ExitCode.USAGE, ExitCode.NOT_RUNNING} or hide_secrets(arguments) != arguments:
         message = hide_secrets(message)
     if as_json:
         value = {"error": name_of_error(error), "message": message, "exit": int(code)}
@@ -260,7 +262,7 @@ def _server(options: Options) -> str | None:
 def cluster_keys(file: Path | None) -> tuple[str, ...]:
     """Return the cluster key from `--key-file` or the environment, or two during a rotation.
 
-    :raises InvalidArgument: there is none
+    :raises InvalidArgument: there is none, or it is also in an option whose value becomes public
     """
     if file is not None:
         text = _read_secret(file, "key", KEY_VARIABLE)
@@ -270,9 +272,14 @@ def cluster_keys(file: Path | None) -> tuple[str, ...]:
             "creates a key for a new cluster"
         )
     try:
-        return parse_keys(text)
+        keys = parse_keys(text)
     except InvalidInvitationError as error:
         raise InvalidArgument(f"the cluster key is invalid: {error}") from error
+    context = click.get_current_context(silent=True)
+    for name in "data", "name":
+        if context and any(key in str(context.params.get(name)).lower() for key in keys):
+            raise InvalidArgument(f"--{name} contains the cluster key, which others would see")
+    return keys
 
 
 def _token(file: Path | None) -> str:
