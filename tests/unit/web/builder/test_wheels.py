@@ -232,6 +232,22 @@ def test_a_gitignore_in_the_sources_needs_git(
         build.collect("tiny", tiny=app)
 
 
+def test_a_repository_that_git_refuses_to_read_stops_the_build(
+    build: Build, make_app: MakeApp, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """This happens in a container, where the checkout belongs to another user."""
+    app = make_app(pyproject=ALONE)
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("local.py\n")
+    (app / ".gitignore").write_text("site/\n")  # hatchling reads only the nearest one
+    (app / "src/tiny/local.py").write_text("SECRET = 1")
+    monkeypatch.setenv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", "/dev/null")
+    monkeypatch.setenv("GIT_CONFIG_NOSYSTEM", "1")
+    with pytest.raises(BuildError, match=r"safe\.directory"):
+        build.collect("tiny", tiny=app)
+
+
 def test_a_generated_file_can_be_included(build: Build, make_app: MakeApp) -> None:
     app = make_app(pyproject=f'{ALONE}\n[tool.hatch.build]\nartifacts = ["generated.py"]\n')
     (app / ".gitignore").write_text("generated.py\n")

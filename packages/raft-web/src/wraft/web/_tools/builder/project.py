@@ -182,11 +182,15 @@ def is_hidden(name: str) -> bool:
 def ignored_by_git(folder: Path) -> set[Path]:
     """Return the files in a project's `src` that git ignores.
 
-    :raises BuildError: `src` has a `.gitignore`, and git is not installed
+    :raises BuildError: `src` has a `.gitignore`, and git is not installed; or git distrusts the
+        repository
     """
 
     def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
-        return subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
+        done = subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
+        if b"safe.directory" in done.stderr:  # The repository belongs to another user.
+            raise BuildError(f"git cannot list the files to leave out: {os.fsdecode(done.stderr)}")
+        return done
 
     def ignored(top: Path, within: str, *options: str) -> Iterator[Path]:
         listing = ["ls-files", "-z", "--others", "--ignored", "--exclude-standard", within]
