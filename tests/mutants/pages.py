@@ -554,7 +554,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a viewer's page keeps a last view that never expires",
         "test_a_neighbour_sees_the_list_live_and_its_last_state_without_the_server",
         "web/_static/last_view.js",
-        '=== "running" && bookmark();',
-        '=== "running" && (bookmark() ?? { place: `raft-web/${name}/` });',
+        '=== "running" && bookmark(runningKey);',
+        '=== "running" && (bookmark(runningKey) ?? { place: `raft-web/${name}/` });',
     ),
 )

@@ -44,6 +44,9 @@ COUNT_DETOURS = """window.detours = 0;
 const { get } = WebAssembly.Table.prototype;
 WebAssembly.Table.prototype.get = function (index) { detours++; return get.call(this, index); };"""
 """On iOS, Pyodide calls Python's C functions through JavaScript, which looks each one up."""
+CANCEL_RELOADS = """navigation.addEventListener("navigate", (event) => {
+    if (event.navigationType === "reload") event.preventDefault(); })"""
+"""A site that has opened the window does this by sending it to an address that answers 204."""
 LINK_TO_VIEW = f"?shared#view{'a' * 80}/"
 UNREADABLE = ("-webkit-text-fill-color", "rgba(0, 0, 0, 0)")
 
@@ -317,6 +320,42 @@ def test_visiting_a_link_does_not_change_where_the_next_items_go(
         wait_for(page, "running")
         visit(address)
         expect(mine.labels).to_have_text(["hello"])
+
+
+def test_a_change_of_the_address_gives_a_strangers_list_nothing_of_mine(
+    profile: BrowserContext, browser: Browser, folder: Path, introducer: IntroducerProcess
+) -> None:
+    with (
+        host(folder, introducer=introducer.page_url) as (address, _),
+        browser.new_context() as other,
+        profile.new_page() as page,
+    ):
+        other.set_default_timeout(TIMEOUT)
+        mine, theirs = TodoWindow(page), TodoWindow(other.new_page())
+        theirs.page.goto(address, wait_until="commit")
+        wait_for(theirs.page, "running")
+        fragment = theirs.page.evaluate("location.hash")
+
+        with python_held(page):
+            page.goto(address, wait_until="commit")
+            type_early(page, "private", "draft")
+            page.evaluate(CANCEL_RELOADS)
+            page.evaluate("fragment => { location.hash = fragment; }", fragment)
+        wait_for(page, "running")
+        draft = mine.new_todo.input_value()
+        mine.add("hello")
+        expect(theirs.labels.last).to_have_text("hello")
+        assert (theirs.labels.all_text_contents(), draft) == (["hello"], "")
+
+        page.goto("about:blank")
+        page.goto(f"{address}#new-devices", wait_until="commit")
+        wait_for(page, "running")
+        mine.add("milk")
+        expect(mine.labels).to_have_text(["milk"])
+        with page.expect_event("domcontentloaded"):
+            page.evaluate("fragment => { location.hash = fragment; }", fragment)
+        page.evaluate("lastViewShown")
+        assert "milk" not in mine.labels.all_text_contents()
 
 
 def test_a_link_shows_the_view_within_100_kb_and_keeps_what_is_typed_until_the_list_is_here(

@@ -20,12 +20,20 @@
   const { name, noun } = JSON.parse(document.getElementById("raft-config").textContent);
 
   // Returns the key in the address, or "" if it opens what was used last, or else undefined.
-  function keyInAddress() {
-    const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(location.hash);
+  function keyInAddress({ hash, search } = location) {
+    const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(hash);
     // Without a key, a query may be what is left of a damaged link (page/urls.py).
-    if (!key && (rest || location.search) && !rest.startsWith("/")) return undefined;
+    if (!key && (rest || search) && !rest.startsWith("/")) return undefined;
     return key?.toLowerCase() ?? "";
   }
+
+  // A site that has opened this window can point it at another list, and then cancel the reload.
+  // From then on, the view, the address and the running app may each belong to another cluster.
+  let hasMoved = false;
+  addEventListener("hashchange", ({ oldURL, newURL }) => {
+    const [before, after] = [oldURL, newURL].map((url) => keyInAddress(new URL(url)));
+    hasMoved ||= root.dataset.raft === "loading" || Boolean(after && after !== before);
+  });
 
   // Finds the bookmark (storage/cluster_store.py) of this key, or for "" the one used last.
   function bookmark(key = keyInAddress()) {
@@ -125,7 +133,7 @@
   const idOf = (field) => JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
   const caretOf = (field) => [field.selectionStart, field.selectionEnd];
   const isPasted = (field, text) => field.matches("input[data-paste]") && /[\r\n]/.test(text);
-  const typedPlace = () => `raft-web-typed/${name}/${keyInAddress()}`;
+  const typedPlace = (key = keyInAddress()) => `raft-web-typed/${name}/${key}`;
 
   function focus(field, caret) {
     field?.focus({ preventScroll: true });
@@ -234,6 +242,7 @@
 
     onScreen((screen) => {
       if (screen !== "running") return screen !== "opening";
+      if (hasMoved) return true; // The text stays stored for the list that it was meant for.
       sessionStorage.removeItem(place);
       enter(typed, { isNew: !shownKey });
       const [before, field] = [fields.get(focused), fieldsIn(app).get(focused)];
@@ -312,7 +321,7 @@
 
   // Enters what other tabs have left for this cluster, and keeps what is in the same fields now.
   function enterLeftovers() {
-    if (root.dataset.raft !== "running" || document.hidden || !keyInAddress()) return;
+    if (root.dataset.raft !== "running" || document.hidden || keyInAddress() !== runningKey) return;
     const ids = submittedTo(keyInAddress()).flatMap(({ texts }) => Object.keys(texts));
     if (!ids.length) return;
     const values = ids.map((id) => [id, fieldsIn(app).get(id)?.value]);
@@ -324,14 +333,14 @@
   app.addEventListener("change", ({ target }) => target.form || edited.delete(target), { capture: true });
 
   // When the page is left, its address may already be that of another cluster. Viewers store nothing.
-  let runningPlace;
+  let runningKey = false;
   onScreen((screen) => {
-    if (screen !== "error") runningPlace = screen === "running" && keyInAddress() && typedPlace();
+    if (screen !== "error") runningKey = (screen === "running" && !hasMoved && keyInAddress()) || false;
   });
 
   // Stores what is typed into the running app and its scroll position, for `keepTyping` after a reload.
   function storeTyped() {
-    const active = document.activeElement;
+    const [active, place] = [document.activeElement, typedPlace(runningKey)];
     const typed = {};
     for (const field of app.querySelectorAll("input, textarea, select")) {
       // Outside a form, the app has already received the value of a field that the user has left.
@@ -342,8 +351,8 @@
     }
     const focused = app.contains(active) ? idOf(active) : undefined;
     const stored = { typed, focused, caret: caretOf(active), top: scrollY };
-    if (focused || scrollY || Object.keys(typed).length) sessionStorage.setItem(runningPlace, JSON.stringify(stored));
-    else sessionStorage.removeItem(runningPlace);
+    if (focused || scrollY || Object.keys(typed).length) sessionStorage.setItem(place, JSON.stringify(stored));
+    else sessionStorage.removeItem(place);
   }
 
   // --- the copy for the next visit --------------------------------------------------------------
@@ -360,7 +369,7 @@
   }
 
   function keep() {
-    const found = root.dataset.raft === "running" && bookmark();
+    const found = root.dataset.raft === "running" && bookmark(runningKey);
     if (!found) return;
     const lineHeight = part("bar")?.lastElementChild.offsetHeight;
     const view = JSON.stringify({ time: Date.now(), lineHeight, html: copyTop(app).innerHTML });
@@ -387,7 +396,7 @@
   const observed = { childList: true, characterData: true, subtree: true };
   new MutationObserver(keepSoon).observe(app, observed);
   addEventListener("pagehide", () => {
-    if (runningPlace) attempt(storeTyped);
+    if (runningKey) attempt(storeTyped);
     attempt(keep);
   });
   document.addEventListener("visibilitychange", () => attempt(document.hidden ? keep : enterLeftovers));
