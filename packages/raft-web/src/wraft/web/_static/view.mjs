@@ -216,25 +216,69 @@ function outline(node) {
   return node?.tag ? `<${node.tag} ${node.key} ${node.props.name}>` : node == null ? "" : `"${node}`;
 }
 
-// If a click removes a row, the next row slides under the pointer. The second half of a double
-// click was not meant for it. Not every browser counts taps in `detail`, so those are timed here.
+// When rows move, a click may land on another row than the one that the user aimed at.
+// If the user's own click removed a row, that is the second half of a double click. Not every
+// browser counts taps in `detail`, so those are timed here.
 const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
-let lastClick;
-let isTouch;
+// After anybody else's change, it is a click that comes too soon for the user to have reacted.
+const REACTION_TIME = 600; // milliseconds
 
-const notePointer = ({ pointerType }) => (isTouch = pointerType === "touch");
+const isNear = (one, other) => Math.hypot(one.x - other?.x, one.y - other?.y) < DOUBLE_TAP.pixels;
 
-function ignoreStrayClick(event) {
-  const { target, detail, timeStamp, x, y } = event;
-  const first = lastClick;
-  lastClick = { row: target.closest("li, tr"), timeStamp, x, y };
-  if (!first?.row || first.row.isConnected) return;
-  const isSoon = timeStamp - first.timeStamp < DOUBLE_TAP.milliseconds;
-  const isNear = Math.hypot(x - first.x, y - first.y) < DOUBLE_TAP.pixels;
-  if (detail > 1 || (detail && isTouch && isSoon && isNear)) {
+const measureRows = (root) =>
+  [...root.querySelectorAll("li, tr")]
+    .filter((row) => row.checkVisibility?.({ contentVisibilityAuto: true }))
+    .map((row) => ({ row, box: row.getBoundingClientRect() }));
+
+const rowAt = (rows, { x, y }) =>
+  rows.findLast(({ box }) => box.left <= x && x < box.right && box.top <= y && y < box.bottom)?.row;
+
+// Ignores such clicks. Returns a function to call before a drawing that the user did not cause,
+// which returns one to call after it.
+function ignoreStrayClicks(root) {
+  let lastClick, mouse, isTouch;
+  let shifts = []; // where the rows and the mouse were before each drawing that moved rows
+  let shiftsAtPress = [];
+  const recentShifts = () => shifts.filter(({ time }) => performance.now() - time < REACTION_TIME);
+  const listen = (kind, listener) => root.addEventListener(kind, listener, { capture: true });
+
+  function isRepeated({ target, detail, timeStamp, x, y }) {
+    const first = lastClick;
+    lastClick = { row: target.closest("li, tr"), timeStamp, x, y };
+    if (!first?.row || first.row.isConnected) return false;
+    const isSoon = timeStamp - first.timeStamp < DOUBLE_TAP.milliseconds;
+    return detail > 1 || (isTouch && isSoon && isNear(lastClick, first));
+  }
+
+  // A mouse that has moved since then was aimed again.
+  const missesRow = (event) =>
+    [...shiftsAtPress, ...recentShifts()]
+      .filter((shift) => isTouch || isNear(event, shift.mouse))
+      .some(({ rows }) => rowAt(rows, event) !== rowAt(measureRows(root), event));
+
+  function check(event) {
+    const isStray = (event.type === "click" && isRepeated(event)) || missesRow(event);
+    if (!isStray || !event.detail) return; // The keyboard's clicks have no `detail`.
     event.preventDefault();
     event.stopPropagation();
   }
+
+  listen("pointermove", ({ x, y }) => (mouse = { x, y }));
+  listen("pointerdown", ({ pointerType }) => {
+    [isTouch, shiftsAtPress] = [pointerType !== "mouse", recentShifts()];
+  });
+  listen("click", check);
+  listen("dblclick", check);
+  return () => {
+    const rows = measureRows(root);
+    const hasMoved = ({ row, box }) => {
+      const now = row.getBoundingClientRect();
+      return now.x !== box.x || now.y !== box.y || now.height !== box.height;
+    };
+    return () => {
+      if (rows.some(hasMoved)) shifts = [...recentShifts(), { rows, mouse, time: performance.now() }];
+    };
+  };
 }
 
 // Returns the function that takes the JSON of `wraft.web._view.rendering.Encoder`.
@@ -318,8 +362,7 @@ export function mount(root, onEvent) {
     if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
   }
 
-  root.addEventListener("pointerdown", notePointer, { capture: true });
-  root.addEventListener("click", ignoreStrayClick, { capture: true });
+  const watchRows = ignoreStrayClicks(root);
   root.addEventListener("compositionstart", ({ target }) => (composing = target));
   root.addEventListener("compositionend", () => (composing = undefined));
 
@@ -362,6 +405,7 @@ export function mount(root, onEvent) {
     const active = document.activeElement;
     const usesKeys = root.contains(active) && active.matches(":focus-visible");
     const around = usesKeys ? surroundings(active, root) : [];
+    const noteShift = typedIn || document.hidden ? undefined : watchRows();
     const then = (afterDrawing = []);
     try {
       const view = resolve(nodes);
@@ -375,5 +419,6 @@ export function mount(root, onEvent) {
     }
     for (const step of then) step();
     if (!active?.isConnected) focusFirst(around);
+    noteShift?.();
   };
 }
