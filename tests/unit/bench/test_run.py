@@ -79,7 +79,7 @@ def test_an_ended_run_is_shown_until_the_next_one(window: Window) -> None:
 
 
 @pytest.mark.parametrize("seconds", [2.0, 2.02, 2.03])
-def test_a_short_interval_is_no_spike_in_chart_and_legend(window: Window, seconds: float) -> None:
+def test_a_short_interval_is_no_spike_in_the_chart(window: Window, seconds: float) -> None:
     window.subject.delay = 0.0208
     window.start(seconds=seconds, warm_up=0.252)
     window.finish()

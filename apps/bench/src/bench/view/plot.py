@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 import js
 import msgspec
 from js import JSON, Object, getComputedStyle, matchMedia
-from pyodide.ffi import create_proxy, jsnull, to_js
+from pyodide.ffi import create_proxy, to_js
 
 from wraft.web import html as h
 
@@ -64,7 +64,10 @@ class Plot:
         self._layout: object = None
 
     def draw(self, axes: Axes, rows: Sequence[Sequence[float | None]]) -> None:
-        """Draw rows of an x value and a value for each line. The legend shows the last row."""
+        """Draw rows of an x value and a value for each line.
+
+        The legend shows only the row under the cursor, because any other looks like a result.
+        """
         if self._root is None or not hasattr(js, "uPlot"):  # The page does not wait for uPlot.
             return
         columns = list(zip(*rows, strict=True)) or [()] * (len(self._lines) + 1)
@@ -74,8 +77,6 @@ class Plot:
                 self._plot.destroy()
             self._layout, self._plot = layout, js.uPlot.new(self._options(axes), data, self._root)
         self._plot.setData(data)
-        if rows and self._plot.cursor.idx in (jsnull, None):
-            self._plot.setLegend(idx=len(rows) - 1)
 
     def _options(self, axes: Axes) -> Any:
         text, grid = (colour_of(self._root, name) for name in ("--quiet", "--grid"))
