@@ -114,7 +114,7 @@ def test_the_guide_leads_to_todo_and_bench_on_three_hosts(
         todo[2].add("milk")
         for window in todo:
             window.expect_titles("milk")
-            expect(window.by_id("saving")).to_contain_text("Saved on 3 devices.")
+            expect(window.by_id("saving")).to_contain_text("Saved. 3 devices connected.")
         for window in todo:
             window.close()
         bench = form_cluster(context, "bench")

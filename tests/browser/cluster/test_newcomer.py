@@ -60,6 +60,6 @@ def test_a_newcomer_reads_from_a_device_without_a_majority_and_its_change_waits(
     for window in (organiser, newcomer):
         expect(window.items).to_have_count(3)
         expect(window.pending).to_have_count(0)
-        expect(window.by_id("saving")).to_contain_text("Saved on")
+        expect(window.by_id("saving")).to_contain_text("Saved")
     assert newcomer.titles == organiser.titles
     assert newcomer.errors == []

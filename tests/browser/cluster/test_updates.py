@@ -155,7 +155,7 @@ def test_an_open_tab_updates_once_and_keeps_its_pending_change_and_typed_text(wo
         ann.reload()
         ann.shows(2, *LIST)
         ann.save("Train")
-        expect(ann.by_id("saving")).to_contain_text("Saved on")
+        expect(ann.by_id("saving")).to_contain_text("Saved")
 
     for device in ann, bob:
         device.shows(2, *LIST, "4 Train", "5 Taxi")
@@ -200,7 +200,7 @@ def test_everybody_has_the_same_list_after_three_releases(
     ann.by_id("use-update").click()
     ann.shows(2, *LIST)
     ann.save("Train")
-    expect(ann.by_id("saving")).to_contain_text("Saved on")
+    expect(ann.by_id("saving")).to_contain_text("Saved")
     rows: tuple[str, ...] = (*LIST, "4 Train")
     if world.has_keeper:
         viewer.shows(2, *rows)
@@ -280,13 +280,13 @@ def test_an_outdated_bot_that_holds_the_votes_still_saves_changes(
     ann.shows(2, *LIST)
     ann.save("Taxi")
     ann.shows(2, *LIST, "4 Taxi")
-    expect(ann.by_id("saving")).to_contain_text("Saved on")
+    expect(ann.by_id("saving")).to_contain_text("Saved")
     bot.stop()
     world.start_bot(bot, 2, monkeypatch)
     wait_until(lambda: bot.status.get("leader"))
     bot.command("propose", json.dumps({"type": "delete", "number": 1}))
     ann.shows(2, "3 Hotel", "4 Taxi")
-    expect(ann.by_id("saving")).to_contain_text("Saved on")
+    expect(ann.by_id("saving")).to_contain_text("Saved")
 
 
 @pytest.mark.nightly

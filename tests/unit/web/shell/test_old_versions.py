@@ -125,7 +125,7 @@ async def test_a_version_with_nothing_missing_stays_until_it_fits_among_the_earl
     device.area.before_change = refuse_daily_versions
     await switch(devices, device, 1)
     await devices.restarts(device)
-    await device.shows("saving", "Saved on 2 devices.")
+    await device.shows("saving", "Saved. 2 devices connected.")
     device.session.poll()
     assert offered(device) == 7
     device.area.before_change = None

@@ -1,5 +1,6 @@
 """The status bar's sentence."""
 
+import re
 from itertools import product
 from typing import Any
 
@@ -7,7 +8,7 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core.errors import Superseded
-from wraft.core.status import Comparison, Mismatch, PeerStatus
+from wraft.core.status import Comparison, Mismatch
 from wraft.web._shell.ui.saving import describe_saving
 from wraft.web._shell.ui.screen import stopped_notice
 
@@ -24,45 +25,40 @@ NOBODY: dict[str, Any] = {"connected": (), "leader": None}
 EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     # A partner who has left may have a copy, and this device does not know.
     (ALONE, "fragile", "Saved on this device. To share it, keep it open."),
+    ({**ALONE, "connected": ("new",)}, "fragile", "Saved on this device."),
+    (COUPLE, "fragile", "Saved. 2 devices connected. Changes need this device."),
+    (GUEST, "fragile", "Saved. 2 devices connected. Changes need the other one."),
     (
-        {**COUPLE, "configuration_index": 7, "progress": {"b": PeerStatus(0, 7, 0, "probe")}},
+        {**GUEST, "learners": ("b", "c"), "connected": ("a", "c")},
         "fragile",
-        "Saved on this device.",
+        "Saved. 3 devices connected.",
     ),
-    (
-        {**COUPLE, "commit_index": 7, "progress": {"b": PeerStatus(6, 8, 1, "replicate")}},
-        "fragile",
-        "Saved on this device.",
-    ),
-    (COUPLE, "fragile", "Saved on 2 devices. Changes need this device."),
-    (GUEST, "fragile", "Saved on 2 devices. Changes need the other one."),
-    ({**GUEST, "learners": ("b", "c"), "connected": ("a", "c")}, "fragile", "Saved on 3 devices."),
     ({**GUEST, **NOBODY}, "fragile", "Changes wait here. Nobody else is connected."),
-    ({}, "safe", "Saved on 3 devices. Any one can be closed."),
-    (LEARNER, "safe", "Saved on 3 devices. Any one can be closed."),
+    ({}, "safe", "Saved. 3 devices connected. Any one can be closed."),
+    (LEARNER, "safe", "Saved. 4 devices connected. Any one can be closed."),
     (
         {"connected": ("b",), "fault_tolerance": 0},
         "fragile",
-        "Saved on 2 devices. Changes need both.",
+        "Saved. 2 devices connected. Changes need both.",
     ),
     (
         {"voters": tuple("abcde"), "fault_tolerance": 0},
         "fragile",
-        "Saved on 3 devices. Changes need all of them.",
+        "Saved. 3 devices connected. Changes need 3 of them.",
     ),
     (
         {"lagging_members": ("c",), "fault_tolerance": 0},
         "fragile",
-        "Saved on 2 devices. Changes need both.",
+        "Saved. 3 devices connected. Changes need 2 of them.",
     ),
     (
         {"lagging_members": ("b", "c"), "fault_tolerance": 0},
         "fragile",
         "Saving is slow. A device is behind.",
     ),
-    ({**LEARNER, "connected": ("a",)}, "fragile", "Saved on 2 devices or more."),
+    ({**LEARNER, "connected": ("a",)}, "fragile", "Saved via another device."),
     (SERVER, "safe", "Saved on a server. You can close this page."),
-    (SERVERS, "safe", "Saved on 3 servers. You can close this page."),
+    (SERVERS, "safe", "Saved on a server. You can close this page."),
     ({**SERVER, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**SERVERS, **NOBODY}, "halted", "Changes wait here. Too few servers answer."),
     (KEPT, "safe", "Saved on a server. You can close this page."),
@@ -176,6 +172,7 @@ def test_no_sentence_claims_more_than_the_status_says() -> None:
             assert priority == 2, (text, status)
         if "You can close" in text:
             assert "a" not in voters + outgoing, (text, status)
+        assert not re.search(r"Saved on \d", text), "a connected member may lack a saved change"
         assert not any(f"{number} {noun}" in text for number in "01" for noun in ("dev", "serv"))
 
 

@@ -34,7 +34,7 @@ class JoinedRoom(Room[T_co], Protocol[T_co]):
 
     @property
     def saving(self) -> str:
-        """The status bar's message, such as "Saved on 3 devices."."""
+        """The status bar's message, such as "Saved. 3 devices connected."."""
 
     @property
     def error(self) -> str:

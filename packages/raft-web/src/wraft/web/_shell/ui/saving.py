@@ -1,7 +1,8 @@
 """The status bar's text: where the data is saved, what is wrong, and what the user can do.
 
-A message claims only what this device knows. For example, a device cannot know who else has a copy,
-or who has the page open without a connection. To fit on a phone, a text has at most 28 characters.
+A message claims only what this device knows. It counts connections but never copies, because a
+change can be saved before it reaches every connected device, and the bar is not redrawn for each
+change. To fit on a phone, a text has at most 28 characters.
 """
 
 from __future__ import annotations
@@ -54,11 +55,6 @@ class _Reach:
         )
         servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
-        incomplete = {
-            peer
-            for peer, progress in status.peers.progress.items()
-            if progress.match_index < max(status.configuration.index, status.commit_index)
-        }
         self.members = {*voters, *status.learners}
         self.majority = max(len(one) // 2 + 1 for one in electorates)
         self.missing = max(len(one) // 2 + 1 - len(one & here) for one in electorates)
@@ -73,8 +69,8 @@ class _Reach:
         """The old or the new voters are such servers, and no majority of them is connected."""
         self.voters = len(voters & here - behind)
         """The connected voters that keep up, with this device if it is one."""
-        self.copies = sum(not is_keeper(one) for one in self.members & here - incomplete)
-        """The connected devices, with this one, except those known to lack a saved change."""
+        self.devices = sum(not is_keeper(one) for one in self.members & here)
+        """The connected members that are not keepers, with this one."""
 
 
 def describe_saving(
@@ -151,27 +147,26 @@ def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Savin
     if reach.lacks_servers:
         yield Saving(Level.FRAGILE, "Saved via another device.", "The server is not connected.")
     if reach.missing > 0:  # It reaches the majority only through its leader.
-        yield Saving(Level.FRAGILE, f"Saved on {reach.majority} devices or more.")
+        yield Saving(Level.FRAGILE, "Saved via another device.")
     if reach.voters < reach.majority:
         yield Saving(Level.FRAGILE, "Saving is slow.", "A device is behind.")
 
 
 def _saved(status: Status, reach: _Reach) -> Iterator[Saving]:
     if reach.on_servers:
-        servers = "a server" if reach.voters == 1 else f"{reach.voters} servers"
-        yield Saving(Level.SAFE, f"Saved on {servers}.", _MAY_CLOSE)
+        yield Saving(Level.SAFE, "Saved on a server.", _MAY_CLOSE)
+    saved = f"Saved. {reach.devices} devices connected."
     if (spare := status.fault_tolerance) > 0:
         count = _WORDS[spare] if spare < len(_WORDS) else spare
-        yield Saving(Level.SAFE, f"Saved on {reach.voters} devices.", f"Any {count} can be closed.")
+        yield Saving(Level.SAFE, saved, f"Any {count} can be closed.")
     if reach.voters > 1:
-        needed = "both" if reach.voters == 2 else "all of them"
-        yield Saving(Level.FRAGILE, f"Saved on {reach.voters} devices.", f"Changes need {needed}.")
+        needed = "both" if reach.devices == 2 else f"{reach.voters} of them"
+        yield Saving(Level.FRAGILE, saved, f"Changes need {needed}.")
     # There is a single voter.
     if reach.is_alone:
         yield Saving(Level.FRAGILE, "Saved on this device.", "To share it, keep it open.")
-    if reach.copies == 1:
+    if reach.devices == 1:
         yield Saving(Level.FRAGILE, "Saved on this device.")
-    saved = f"Saved on {reach.copies} devices."
     if status.node_id in status.voters:
         yield Saving(Level.FRAGILE, saved, "Changes need this device.")
-    yield Saving(Level.FRAGILE, saved, "Changes need the other one." if reach.copies == 2 else "")
+    yield Saving(Level.FRAGILE, saved, "Changes need the other one." if reach.devices == 2 else "")
