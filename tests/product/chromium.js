@@ -71,6 +71,20 @@
   wrap(Date, "now", (now) => now() + 1000 * (faults.clockError ?? 0));
   Object.defineProperty(navigator, "onLine", { get: () => faults.connectivity !== "offline" });
 
+  // Submits `earlyText` as soon as last_view.js enables a form, and so always before Python runs.
+  new MutationObserver(() => {
+    if (!window.earlyText || sessionStorage.early) return;
+    const field = document.querySelector("form[data-works] input");
+    if ((document.documentElement.dataset.raft ?? "loading") !== "loading") {
+      sessionStorage.early = "too late";
+    } else if (field) {
+      field.value = window.earlyText;
+      field.dispatchEvent(new Event("input", { bubbles: true }));
+      field.form.requestSubmit();
+      sessionStorage.early = "entered";
+    }
+  }).observe(document, { subtree: true, attributeFilter: ["data-works", "data-raft"] });
+
   const elements = (window.elements = []);
   window.describe = (node) => {
     if (node.nodeType !== Node.ELEMENT_NODE) return node.textContent;

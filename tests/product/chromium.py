@@ -60,7 +60,7 @@ class ChromiumDevice:
         return "#" + self._pages[-1].url.partition("#")[2] if self._pages else None
 
     async def look(self) -> Element:
-        """Wait until Python runs. Plans do not cover what a page does before that."""
+        """Wait until Python runs. Only `open_and_enter` acts before that."""
         async with asyncio.timeout(TIMEOUT / 1000):
             while True:  # `wait_for_function` needs several round trips, and a script in each page.
                 with suppress(Error):  # It is reloading.
@@ -68,14 +68,23 @@ class ChromiumDevice:
                         return _element(*json.loads(shown))
                 await asyncio.sleep(0.2)
 
-    async def open(self, address: str) -> None:
+    async def open(self, address: str, *, script: str = "") -> None:
         if self._context is None:
             self._context = await self._world.browser.new_context()
             await self._context.add_init_script(path=Path(__file__).with_suffix(".js"))
         self._pages.append(page := await self._context.new_page())
         page.on("pageerror", lambda error: self._world.errors.append(str(error)))
         await self._inject()
+        if script:
+            await page.add_init_script(script)
         await page.goto(self._world.url + address, wait_until="commit")
+
+    async def open_and_enter(self, address: str, text: str) -> bool:
+        await self.open(address, script=f"window.earlyText = {json.dumps(text)}")
+        async with asyncio.timeout(TIMEOUT / 1000):
+            while not (outcome := await self._pages[-1].evaluate("sessionStorage.early")):  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+        return bool(outcome == "entered")
 
     async def close(self, *, crash: bool = False) -> None:
         while self._pages:

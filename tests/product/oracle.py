@@ -53,6 +53,18 @@ def saved_facts(page: Element) -> set[str]:
     return {fact for row in rows_of(page) if row.is_saved for fact in row.facts}
 
 
+def claims_server(page: Element) -> bool:
+    return "You can close this page" in page.text_of("saving")
+
+
+def _claimed_copies(page: Element) -> int:
+    """Return how many devices have every saved row, if the status bar is to be believed."""
+    bar = page.text_of("saving")
+    if found := re.search(r"Saved on (\d+) devices", bar):
+        return int(found[1])
+    return 2 if "can be closed" in bar else int(bar.startswith("Saved"))
+
+
 @dataclass
 class _Fact:
     author: str
@@ -71,6 +83,22 @@ class _Fact:
     """A status bar has said more than "Connecting…", which it draws later than the list."""
     is_withdrawn: bool = False
     """Somebody who saw it removed it, or its author was shown a refusal."""
+    claimed_copies: int = 0
+    """The most devices that a status bar has claimed for it."""
+    destroyed_copies: int = 0
+    """How many devices have lost data since that claim, whether or not they had it."""
+    is_on_server: bool = False
+    """A status bar has said so since the last disaster or new link."""
+
+    def lose_copy(self, person: str) -> None:
+        self.holders.pop(person, None)
+        self.destroyed_copies += 1
+
+    def check_claims(self, text: str) -> None:
+        """Call this if the fact is lost, which is never excused while a claimed copy is left."""
+        if self.is_on_server or self.destroyed_copies < self.claimed_copies:
+            place = "a server" if self.is_on_server else f"{self.claimed_copies} devices"
+            raise BrokenPromise("the page tells the truth", f"{text} was not saved on {place}")
 
 
 class Oracle:
@@ -112,6 +140,11 @@ class Oracle:
     def on_new_link(self, old: int, new: int) -> None:
         """Two successors of one link are peers: people may copy items from either to the other."""
         self._older_links[new] = {old, *self._older_links[old]}
+        self.void_server_claims()
+
+    def void_server_claims(self) -> None:
+        for fact in self._facts.values():
+            fact.is_on_server = False
 
     def on_disaster(self) -> None:
         """The keeper has lost data, or somebody has forced a recovery."""
@@ -122,13 +155,14 @@ class Oracle:
         self.deletions.clear()  # They may have been pending.
         for fact in self._facts.values():
             if not (only_pending and person in fact.witnesses):
-                fact.holders.pop(person, None)
+                fact.lose_copy(person)
 
     def on_killed(self, person: str, seconds: float, *, only_pending: bool) -> None:
         """The device has lost what it put into localStorage in its last `seconds`."""
         self.deletions.clear()
         for fact in self._facts.values():
             is_recent = fact.holders.get(person, -inf) > time.monotonic() - seconds
+            fact.destroyed_copies += not only_pending
             if is_recent and not (only_pending and person in fact.witnesses):
                 del fact.holders[person]
                 fact.limit = "a killed browser lost its last seconds"
@@ -137,7 +171,7 @@ class Oracle:
         """Pending items survive this, but a tick or a booking may have needed that version."""
         for text, fact in self._facts.items():
             if fact.was_saved or ":" in text:
-                fact.holders.pop(person, None)
+                fact.lose_copy(person)
 
     # --- what they saw ----------------------------------------------------------------------------
 
@@ -147,6 +181,7 @@ class Oracle:
                 raise BrokenPromise("exactly once", f"{person} sees {text} {count} times")
         self._lists.add(frozenset(row.text for row in rows_of(page)))
         is_borrowed = "Possibly not the newest" in page.text_of("saving")
+        copies = _claimed_copies(page)
         for text in sorted(saved_facts(page)):
             if (fact := self._facts.get(text)) is None:
                 self._check_intended(text)
@@ -156,11 +191,17 @@ class Oracle:
             if not fact.is_described or fact.is_at_risk:
                 fact.is_at_risk = "Saved on this device" in page.text_of("saving")
                 fact.is_described |= page.text_of("saving") != "Connecting…"
+            if copies > fact.claimed_copies:
+                fact.claimed_copies, fact.destroyed_copies = copies, 0
             fact.was_saved = True
             if not is_borrowed:
                 fact.holders.setdefault(person, time.monotonic())
                 fact.witnesses.add(person)
         self._read_notices(person, page)
+
+    def on_server_claim(self, page: Element) -> None:
+        for text in saved_facts(page) & self._facts.keys():
+            self._facts[text].is_on_server = True
 
     def _check_intended(self, text: str) -> None:
         item, _, mark = text.partition(": ")
@@ -212,6 +253,8 @@ class Oracle:
             fact = self._facts[text]
             if ":" not in text and fact.was_saved and (fact.holders or not fact.is_at_risk):
                 raise BrokenPromise("nothing saved is lost", f"nobody can read {text}")
+            if ":" not in text:
+                fact.check_claims(text)
 
     def check_outcome(self, page: Element) -> None:
         """Check the list on which everybody has ended up."""
@@ -222,6 +265,7 @@ class Oracle:
             if fact.author == _BOT and not fact.was_saved:
                 continue
             if not fact.holders and (fact.is_at_risk or not fact.was_saved):
+                fact.check_claims(text)
                 self.limits[fact.limit] += 1
             elif fact.was_saved:
                 raise BrokenPromise("nothing saved is lost", f"{text} is missing")

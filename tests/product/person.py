@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, TypeVar
 
-from tests.product.oracle import BrokenPromise, Row, rows_of, saved_facts
-from tests.product.world import Connectivity, Element
+from tests.product.oracle import BrokenPromise, Row, claims_server, rows_of, saved_facts
+from tests.product.world import Connectivity, Element, ScriptedDevice
 from wraft.transport.common import Durability
 from wraft.transport.common.unstable.cluster_key import durability_of
 
@@ -49,6 +49,8 @@ class Person:
         self._is_visiting = False
         """The tab shows a separate list, which is not the subject of the story."""
         self._has_fragile_changes = False
+        self.is_misinformed = False
+        """The page's claim about the server is older than a disaster, which it may not know of."""
         self._replaced = ""
         """The last link that this person has begun to replace."""
         self._story = story
@@ -68,6 +70,9 @@ class Person:
                 self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
             self.key = key
             self._oracle.on_page(self.name, page, self._story.number_of(key))
+            self.is_misinformed &= claims_server(page)
+            if self._story.must_be_on_server(self, page) and key == self._story.keys[-1]:
+                self._oracle.on_server_claim(page)
             self._has_fragile_changes = "Only this tab has them" in page.text_of("message")
         return page
 
@@ -89,7 +94,7 @@ class Person:
         if question.startswith("Delete"):  # It has warned that this is permanent.
             self._oracle.on_version_deleted(self.name)
         if question.startswith(("Restore from", "Continue with", "Replace")):
-            self._story.is_forked = True
+            self._story.on_disaster()
         await self.device.click(button)
         await self._story.wait(GLANCE)
 
@@ -147,6 +152,19 @@ class Person:
 
     async def do_add(self, _: int) -> str:
         return await self._enter(pick((await self.app()).all("<form"), 0).all("<input")[0])
+
+    async def do_early(self, number: int) -> None:
+        """Add an item before Python starts. With an odd number, close the page immediately."""
+        if not isinstance(self.device, ScriptedDevice):
+            raise Unavailable
+        await self.do_close(0)
+        self.key, text = self.key or self._story.keys[-1], self._story.new_text()
+        if not await self.device.open_and_enter(f"?shared#{self.key}/", text):
+            raise Unavailable
+        self._typed(text)
+        self._story.note(f"{self.name} was done before Python starts")
+        if number % 2:
+            await self.device.close()
 
     async def do_edit(self, number: int) -> None:
         row, label = await self._row(number, "<label")
@@ -278,19 +296,38 @@ class Person:
     async def do_trust(self, _: int) -> None:
         """Act on what the status bar claims."""
         page = await self.look()
-        if "You can close this page" in page.text_of("saving"):
+        if self._story.must_be_on_server(self, page):
             await self.do_crash(0)
             await self._story.check_on_server(saved_facts(page), self.key)
         elif "Any one can be closed" in page.text_of("saving") and self._story.is_calm:
             await self._story.check_survives_without(self)
+        else:
+            raise Unavailable
 
-    async def do_leave(self, _: int) -> None:
-        """Lose the signal at the very moment that the page says it can be closed."""
+    async def do_leave(self, number: int) -> None:
+        """Crash as soon as the page says it can be closed; with an even number, offline."""
+        await self._watch_for(claims_server)
+        if number % 2 == 0:
+            await self.connect("offline")
+        await self.do_trust(0)
+
+    async def do_rush(self, _: int) -> None:
+        """Add an item, and act on the status bar at the very moment that both say it is saved."""
+        text = await self.do_add(0)
+        page = await self._watch_for(
+            lambda page: text in saved_facts(page) and page.text_of("saving").startswith("Saved")
+        )
+        if claims_server(page):
+            await self.do_trust(0)
+        else:
+            await self.do_crash(0)
+            await self.do_wipe(0)
+            self._story.reached.add("claim: on devices")
+
+    async def _watch_for(self, holds: Callable[[Element], bool]) -> Element:
         for _ in range(1500):
-            if "You can close this page" in (await self.look()).text_of("saving"):
-                await self.connect("offline")
-                await self.do_trust(0)
-                return
+            if holds(page := await self.look()):
+                return page
             await self._story.wait(0.01)
         raise Unavailable
 
@@ -356,7 +393,7 @@ class Person:
         await self.look()
         if self._has_fragile_changes:
             self._oracle.on_copy_destroyed(self.name, only_pending=True)
-        self.is_frozen = self._has_fragile_changes = False
+        self.is_frozen = self._has_fragile_changes = self.is_misinformed = False
         self._story.on_fault()
 
     async def do_close(self, _: int) -> None:

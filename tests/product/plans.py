@@ -11,6 +11,8 @@ APPS = ("todo", "booking")
 PEOPLE = "ABC"
 
 _ALWAYS = "add add add+close open close answer wait"
+_USES = {"todo": "add+edit add+tick edit tick", "booking": "add+book book"}
+_CLAIMS = "rush rush add+trust open+leave"
 _NIGHT = "A.close+B.close+C.close"  # Nobody is left to compare states with.
 _RESTORE = f"{_NIGHT}+server.wipe+open+wait+answer+add+add+add"
 _TWO_RESTORES = "A.open+B.open+" + "+".join(
@@ -28,10 +30,12 @@ FEATURES = {
     "strangers": "lure lure add+lure offline+add+close+online+lure own+link+wait+lure1 plant plant",
     "copies": "export version view",
     "recovery": "wait+force offline+wait+wait+force+add online remove answer",
-    "claims": "add+trust wait+wait+trust own+kind+leave own+link+leave",
+    "claims": "add+trust wait+wait+trust own+kind+leave own+link+leave "
+    "A.open+B.open+C.dead+rush A.open+B.dead+rush slow+rush",
     "restarts": "server.stop server.start server.start server.fill",
-    "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer",
-    "backups": "server.backup+add server.restore close+server.restore",
+    "disasters": "server.wipe server.wipe+open+wait+answer server.delete+open+wait+answer answer "
+    "server.wipe+open+wait+answer+leave",
+    "backups": "server.backup+add server.restore close+server.restore server.restore+rush",
     "lies": f"server.lie server.start {_RESTORE} {_TWO_RESTORES}+server.lie bloat+server.lie "
     f"server.backup+add+{_NIGHT}+server.restore+C.add+server.lie own+link+add+server.lie",
     "releases": "author.release+reload author.release+reload+add author.older reload export "
@@ -61,6 +65,7 @@ class Plan(NamedTuple):
     """A creates the list. A step that the page does not offer at its turn does nothing.
 
     A number after a step chooses among its targets, and a `!` starts the next step immediately.
+    After the step `turns`, the story ends with people who are never online together.
     """
 
     app: str
@@ -85,14 +90,22 @@ def generate(seed: int) -> Plan:
     if {"careless pages", "bad values"} & {*features}:  # Their sites have another history.
         actions = [one for one in actions if not _OTHER_HISTORY.search(one)]
     steps = [step for step in ("A.add", "B.open", "C.open") if rng.random() < 0.7]
-    for sequence in rng.choices(actions, k=rng.randint(5, 14)):
+    app = rng.choice(APPS)
+    sequences = rng.choices(actions, k=rng.randint(5, 14))
+    # These come on top, so that they do not make the rare actions rarer.
+    for common, most in (_USES[app], 3), (_CLAIMS, 2):
+        for sequence in rng.choices(common.split(), k=rng.randint(0, most)):
+            sequences.insert(rng.randint(0, len(sequences)), sequence)
+    for sequence in sequences:
         person = rng.choice(PEOPLE)
         for action in sequence.split("+"):
             is_complete = "." in action or action == "wait"
             step = action if is_complete else f"{person}.{action}{rng.randrange(4) or ''}"
             steps.append(step + "!" * (rng.random() < 0.2))
     kind = rng.choice(("kept", "kept", "devices"))
-    return Plan(rng.choice(APPS), kind, rng.choice(("disk", "disk", "browser")), seed, tuple(steps))
+    if kind == "kept" and rng.random() < 0.5:
+        steps.append("turns")
+    return Plan(app, kind, rng.choice(("disk", "disk", "browser")), seed, tuple(steps))
 
 
 def shrink(plan: Plan, fails: Callable[[Plan], bool]) -> Plan:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, get_args
 
 from tests.product.bot import Bot, new_disk
-from tests.product.oracle import BrokenPromise, Oracle, rows_of, saved_facts
+from tests.product.oracle import BrokenPromise, Oracle, claims_server, rows_of, saved_facts
 from tests.product.person import Person, Unavailable
 from tests.product.plans import PEOPLE, Plan
 from tests.product.stranger import Stranger
@@ -55,6 +55,8 @@ _DETECTION_TIME = 12.0
 _RECONNECT_TIME = 40
 """Longer than any backoff."""
 _ROUNDS = 150
+_TURNS = 8
+"""How often everybody may have to open a list, one after the other, until all agree."""
 _DECEIVED = 4
 """How many viewers, and how many newcomers, a lying keeper gets to deceive."""
 
@@ -86,6 +88,7 @@ class Story:
         self._numbers = count(1)
         self._time = self._last_fault = 0.0
         self._is_server_healthy = True
+        self._has_server_lied = self._takes_turns = False
         self._seen: dict[str, str] = {}
         self._deployed = self._released = FIRST
         self._shipped = {FIRST}
@@ -112,15 +115,18 @@ class Story:
             await person.connect("online")
             await person.do_free(0)
             await person.do_thaw(0)
-            await person.do_open(0)
-        if not self._shipped.isdisjoint(_CARELESS_SITES.values()):
-            await self._reload_all()
-        if self._is_destroyed(await self._converge()):
-            await self._check_destroyed()
-            return
-        for person in self._people.values():
-            await person.do_add(0)
-        final = await self._converge()
+        final = await self._take_turns() if self._takes_turns else None
+        if final is None:
+            for person in self._people.values():
+                await person.do_open(0)
+            if not self._shipped.isdisjoint(_CARELESS_SITES.values()):
+                await self._reload_all()
+            if self._is_destroyed(await self._converge()):
+                await self._check_destroyed()
+                return
+            for person in self._people.values():
+                await person.do_add(0)
+            final = await self._converge()
         self._note_disasters()
         self.oracle.check_outcome(final)
         await self._check_viewers(final)
@@ -129,7 +135,9 @@ class Story:
         await self._check_nothing_uploaded()
 
     async def _perform(self, who: str, action: Any, number: str, hurry: str) -> None:
-        if not who:
+        if action == "turns":
+            self._takes_turns = True
+        elif not who:
             await self.wait(_LONG_PAUSE)
         elif who == "server":
             await self._operate(action)
@@ -205,7 +213,7 @@ class Story:
         if action == "start" and isinstance(self.world, DishonestWorld):
             self.world.set_lying(lying=False)
         if action == "delete":
-            self.is_forked = True
+            self.on_disaster()
             with redirect_stdout(io.StringIO()) as output:
                 cli.main(["keeper", "list", str(folder)])
                 for copy in re.findall(r"@\w+", output.getvalue()):
@@ -222,7 +230,7 @@ class Story:
             return
         await server.stop()
         if action in {"wipe", "restore"}:
-            self.is_forked = True
+            self.on_disaster()
             shutil.rmtree(folder)
         if action == "restore":
             shutil.copytree(backup, folder)
@@ -238,7 +246,8 @@ class Story:
             return
         for person in self._people.values():
             await person.do_close(0)
-        self.is_forked = True
+        self.on_disaster()
+        self._has_server_lied = True
         self.world.set_lying(lying=True)
         for link in [await view_key_of(key, NativePlatform())] * _DECEIVED + [key] * _DECEIVED:
             device = self.world.new_device()
@@ -259,12 +268,12 @@ class Story:
         await self.world.wait(seconds)
         self._time += seconds
         for name, person in self._people.items():
-            if (seen := _summary(await person.look())) != self._seen.get(name, ""):
+            if (seen := _summary(page := await person.look())) != self._seen.get(name, ""):
                 self._seen[name] = seen
                 self.note(f"    {name} at {person.key[:4]}: {seen}")
                 if any(reason in seen for reason in self._false_reasons):
                     raise BrokenPromise("the page tells the truth", seen)
-                if "You can close this page" in seen:
+                if self.must_be_on_server(person, page):
                     await self._check_has_copy(person.key)
         if self.world.errors:
             raise BrokenPromise("no uncaught exception", self.world.errors[0])
@@ -285,6 +294,17 @@ class Story:
 
     def on_fault(self) -> None:
         self._last_fault = self._time
+
+    def on_disaster(self) -> None:
+        """The keeper has lost data, or somebody has started over without the others."""
+        self.is_forked = True
+        self.oracle.void_server_claims()
+        for person in self._people.values():
+            person.is_misinformed = True
+
+    def must_be_on_server(self, person: Person, page: Element) -> bool:
+        """Whether the page says so, and is to blame if that is false."""
+        return claims_server(page) and not (person.is_misinformed or self._has_server_lied)
 
     @property
     def is_calm(self) -> bool:
@@ -322,10 +342,9 @@ class Story:
 
     async def check_on_server(self, facts: set[str], key: str) -> None:
         """Check that a newcomer gets these facts while nobody else is online."""
-        if self.is_forked or not self._is_server_healthy:
-            return
         for person in self._people.values():
             await person.do_crash(0)
+        await self._operate("start")
         await self._drive_bot("kill")
         self._ship("correct")
         expected = self.oracle.still_wanted(facts)
@@ -341,6 +360,8 @@ class Story:
         await self._expect(newcomer, has_list, "the page tells the truth")
         await newcomer.close()
         self.reached.add("claim: on a server")
+        if self.is_forked:
+            self.reached.add("claim: on a server after a disaster")
 
     async def check_survives_without(self, person: Person) -> None:
         other = next(one for one in self._people.values() if one is not person)
@@ -384,7 +405,7 @@ class Story:
 
     async def _check_has_copy(self, key: str) -> None:
         """The part of `check_on_server` that disturbs nobody, and so can follow every claim."""
-        if not (self.is_forked or await self._is_stored(key)):
+        if not await self._is_stored(key):
             raise BrokenPromise("the page tells the truth", "the keeper has no copy")
 
     async def _check_nothing_uploaded(self) -> None:
@@ -455,6 +476,58 @@ class Story:
                 await self._decide(is_patient=bool(number % _RECONNECT_TIME))
         promise = "no silent fork" if all(map(_is_settled, pages)) else "no dead end"
         raise BrokenPromise(promise, " || ".join(map(_summary, pages)))
+
+    async def _take_turns(self) -> Element | None:
+        """Like `_converge`, but only one page is open at a time, and everybody adds an item.
+
+        Returns None if the list needs them together: it is on devices only, or nobody has it.
+        """
+        people, pages = list(self._people.values()), list[Element]()
+        for person in people:
+            await person.do_close(0)
+        for device, _ in self._viewers:
+            await device.reload()
+        to_add = {*people}
+        for number in range(_TURNS):
+            if kind_of(self.keys[-1]) is Kind.DEVICES:
+                return None
+            had_added = not to_add
+            pages = [await self._take_turn(one, to_add, is_patient=number < 2) for one in people]
+            have_one_link = all(person.key == self.keys[-1] for person in people)
+            agree = all(saved_facts(page) == saved_facts(pages[0]) for page in pages)
+            if had_added and have_one_link and agree and all(map(_is_settled, pages)):
+                self.reached.add("ending: by turns")
+                return pages[0]
+            if all(map(self._is_destroyed, pages)):
+                return None
+        promise = "no silent fork" if all(map(_is_settled, pages)) else "no dead end"
+        raise BrokenPromise(promise, "by turns: " + " || ".join(map(_summary, pages)))
+
+    async def _take_turn(self, person: Person, to_add: set[Person], *, is_patient: bool) -> Element:
+        """Open the list alone, follow its advice, and return what it showed last."""
+        await person.do_open(0)
+        for number in range(1, 16):
+            await self.wait(_PAUSE)
+            with suppress(Unavailable):
+                if not (_is_settled(await person.look()) and person.key == self.keys[-1]):
+                    await person.follow_advice()
+                    if number % 5 == 0:
+                        await self._decide_alone(person, is_patient=is_patient)
+                elif person in to_add:
+                    await person.do_add(0)
+                    to_add.remove(person)
+                elif number > 1:
+                    break
+        page = await person.look()
+        await person.do_close(0)
+        return page
+
+    async def _decide_alone(self, person: Person, *, is_patient: bool) -> None:
+        page = await person.look()
+        for button in ("switch-version", "copy-gone", "accept-replay")[: 2 if is_patient else 3]:
+            if page.find(button):
+                await person.press(button, "confirm")
+                return
 
     async def _decide(self, *, is_patient: bool) -> None:
         """Let one person make a decision that the group must agree on."""

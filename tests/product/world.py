@@ -101,6 +101,14 @@ class Device(Protocol):
         """Delete the site's data. No tab is open."""
 
 
+@runtime_checkable
+class ScriptedDevice(Protocol):
+    """A device that runs the page's JavaScript, and so accepts text before Python starts."""
+
+    async def open_and_enter(self, address: str, text: str) -> bool:
+        """Open a tab, and submit its first form while it loads. Returns whether it had one."""
+
+
 class Server(Protocol):
     """The introducer and the keeper. `start` and `stop` are idempotent."""
 

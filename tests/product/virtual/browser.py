@@ -259,7 +259,7 @@ class VirtualDevice(Machine):
         for page in self.pages:
             if not (crash or page.is_frozen):
                 page.call(page.dispatch, "pagehide")
-            page.kill()
+            page.kill(crash=crash)
         self.pages = []
         for database in self.databases.stored.values():  # Only unfinished transactions are lost.
             database.flushed = database.data

@@ -26,6 +26,7 @@ from wraft.transport.webrtc._transport import MeshTransport
 _RETRANSMIT_AFTER = 0.5
 _GIVE_UP_AFTER = 30.0
 _NETWORK = Process(Machine())
+_LOST = object()
 
 
 class Endpoint:
@@ -37,6 +38,7 @@ class Endpoint:
         self.is_closed = False
         self._on_data, self._on_closed = on_data, on_closed
         self._queue: deque[tuple[float, object]] = deque()
+        self.process.on_crash.append(self._lose_last_frames)
 
     def send(self, data: object) -> None:
         if self.remote is None or self.is_closed:
@@ -52,6 +54,13 @@ class Endpoint:
     def close(self) -> None:
         self.send(None)
         self.is_closed = True
+
+    def _lose_last_frames(self) -> None:
+        """Lose at least one of the frames in flight, and all that follow it."""
+        if self._queue:
+            for index in range(RANDOM.randrange(len(self._queue)), len(self._queue)):
+                due, data = self._queue[index]
+                self._queue[index] = due, None if data is None else _LOST
 
     def _transmit_at(self, when: float) -> None:
         asyncio.get_running_loop().call_at(when, self._transmit, context=_NETWORK.context)
@@ -72,7 +81,7 @@ class Endpoint:
                 end.process.call_soon(end.receive, None)
 
     def receive(self, data: object) -> None:
-        if self.is_closed:
+        if self.is_closed or data is _LOST:
             return
         if data is None:
             self.is_closed = True
@@ -107,8 +116,7 @@ class VirtualServer:
     async def stop(self) -> None:
         if VirtualServer.running:
             VirtualServer.running = None
-            while self._process.on_death:
-                self._process.on_death.pop()()
+            self._process.disconnect(crash=True)
             await self._keeper.__aexit__()
 
     @classmethod

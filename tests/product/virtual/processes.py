@@ -41,6 +41,7 @@ class Process:
         self.machine = machine
         self.is_frozen = self.is_dead = False
         self.on_death: list[Callable[[], object]] = []
+        self.on_crash: list[Callable[[], object]] = []
         self.postponed: list[tuple[Context, Callable[..., object], tuple[object, ...]]] = []
 
     @cached_property
@@ -65,9 +66,15 @@ class Process:
         for context, callback, arguments in postponed:
             asyncio.get_running_loop().call_soon(callback, *arguments, context=context)
 
-    def kill(self) -> None:
+    def kill(self, *, crash: bool) -> None:
         """Run nothing more, not even a `finally` block."""
         self.is_dead = True
+        self.disconnect(crash=crash)
+
+    def disconnect(self, *, crash: bool) -> None:
+        """Close its sockets. A crash can also lose the frames that it has sent last."""
+        while crash and self.on_crash:
+            self.on_crash.pop()()
         while self.on_death:
             self.on_death.pop()()
 

@@ -87,4 +87,4 @@ class VirtualWorld:
                 task.cancel()
                 with suppress(asyncio.CancelledError):
                     await task
-            process.kill()
+            process.kill(crash=kill)
