@@ -19,7 +19,7 @@ from wraft.core._consensus.state import RaftState
 from wraft.core._driver.dropped_messages import DroppedMessages
 from wraft.core._types import Index, NodeId, Term, generation_of, is_keeper
 from wraft.core._wire.codec import decode_any_message, decode_header, encode_header, header_size
-from wraft.core._wire.messages import NO_HEADER, AnyMessage, Greeting, Header
+from wraft.core._wire.messages import NO_HEADER, AnyMessage, FetchReply, Greeting, Header
 from wraft.core.errors import MalformedMessage
 
 _CLUSTER: Final = "the cluster with this key"
@@ -134,12 +134,15 @@ class PeerHeaders:
         return True
 
     def _on_other_cluster(self, peer: NodeId, header: Header, message: AnyMessage) -> None:
-        """Record what a greeting says about another cluster, and drop any other message."""
+        """Record what a greeting or a keeper says about another cluster, and drop the rest."""
         is_known = False
         if isinstance(message, Greeting):
             is_known = peer in self.other_clusters
             other = OtherCluster(header.cluster_id, message.voters, message.commit_index)
             self.other_clusters[peer] = other
+        elif is_keeper(peer) and isinstance(message, FetchReply):  # A keeper never greets.
+            is_known = True
+            self.other_clusters[peer] = OtherCluster(header.cluster_id, 1, message.commit_index)
         else:
             self._dropped.count += 1
         if not is_known:
