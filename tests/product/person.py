@@ -53,6 +53,8 @@ class Person:
         """The page's claim about the server is older than a disaster, which it may not know of."""
         self._replaced = ""
         """The last link that this person has begun to replace."""
+        self._unannounced = ""
+        """The link that this person has just made, until the page shows its list."""
         self._story = story
         self._oracle = story.oracle
 
@@ -68,6 +70,11 @@ class Person:
         if (key := self._key_shown()) and not self._is_visiting:
             if self.key and key not in self._story.keys:
                 self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
+                self._unannounced = key
+            if key == self._unannounced and page.find("saving"):
+                self._unannounced = ""
+                if not page.find("link-is-new"):
+                    raise BrokenPromise("the page tells the truth", "a new link is not announced")
             self.key = key
             self._oracle.on_page(self.name, page, self._story.number_of(key))
             self.is_misinformed &= claims_server(page)
@@ -93,7 +100,8 @@ class Person:
             self._oracle.deletions.clear()
         if question.startswith("Delete"):  # It has warned that this is permanent.
             self._oracle.on_version_deleted(self.name)
-        if question.startswith(("Restore from", "Continue with", "Replace")):
+        is_alone = button.name == "make-link" and page.find("without-the-others")
+        if is_alone or question.startswith(("Restore from", "Continue with", "Replace")):
             self._story.on_disaster()
         await self.device.click(button)
         await self._story.wait(GLANCE)
@@ -248,10 +256,34 @@ class Person:
     async def do_kind(self, _: int) -> None:
         await self._replace_link("change-kind")
 
+    async def do_share(self, number: int) -> None:
+        """Answer the question before the first link. After "yes", leave as soon as it appears."""
+        await self.app()
+        await self.press("invite")
+        if number == 3:
+            await self.press("choose-devices")
+            return
+        self._replaced = key = self.key
+        await self.press("choose-kept")
+        page = await self._watch_for(lambda page: self.key != key and bool(page.find("code")))
+        if not page.find("together"):
+            await self.do_crash(0)
+            await self._story.check_on_server(saved_facts(page), self.key)
+
+    async def do_resume(self, _: int) -> None:
+        """Move a paused list to the server."""
+        await self.app()
+        await self.press("kept-link")
+        self._replaced = self.key
+        await self.press("make-link")
+
     async def _replace_link(self, button: str) -> None:
         await self.app()
         key = self.key
-        await self.press("invite", button)
+        await self.press("invite")
+        if (await self.look()).find("choose-devices"):
+            await self.press("choose-devices")
+        await self.press(button)
         self._replaced = key  # A change of kind may need no confirmation.
         await self.press("make-link")
 

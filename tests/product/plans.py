@@ -26,6 +26,7 @@ FEATURES = {
     "storage": "wipe fill fill+add free",
     "clock": "skew",
     "links": "A.link A.kind own+link own+kind follow old",
+    "sharing": f"A.share {_NIGHT}+own+wait+resume {_NIGHT}+own+wait+add+resume+wait+answer follow",
     "forks": "A.link own+offline+wait+wait+force+add+link+add online follow old",
     "strangers": "lure lure add+lure offline+add+close+online+lure own+link+wait+lure1 plant plant",
     "copies": "export version view",
@@ -103,6 +104,8 @@ def generate(seed: int) -> Plan:
             step = action if is_complete else f"{person}.{action}{rng.randrange(4) or ''}"
             steps.append(step + "!" * (rng.random() < 0.2))
     kind = rng.choice(("kept", "kept", "devices"))
+    if "sharing" in features:
+        kind, steps = "default", ["A.share"] * rng.randrange(2) + steps
     if kind == "kept" and rng.random() < 0.5:
         steps.append("turns")
     return Plan(app, kind, rng.choice(("disk", "disk", "browser")), seed, tuple(steps))

@@ -101,7 +101,7 @@ class Story:
         """:raises BrokenPromise: the product has a bug"""
         await self.world.server.start()
         creator = self._people["A"]
-        await creator.device.open(f"#new-{self._plan.kind}")
+        await creator.device.open("" if self._plan.kind == "default" else f"#new-{self._plan.kind}")
         await self._expect(creator.device, lambda page: bool(page.find("saving")), "no dead end")
         await creator.look()
         for step in self._plan.steps:

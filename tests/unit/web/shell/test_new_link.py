@@ -13,7 +13,7 @@ from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
-from wraft.core.errors import StorageInUse
+from wraft.core.errors import StorageError, StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.storage import localstorage
 from wraft.transport.common import Durability, Kind, new_key
@@ -21,6 +21,7 @@ from wraft.transport.common.unstable.cluster_key import cluster_name, durability
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import lost_majority
 from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation
+from wraft.web._shell.storage import cluster_store
 from wraft.web._shell.storage.cluster_store import last_bookmark
 
 
@@ -116,6 +117,17 @@ async def test_a_list_made_without_the_old_key_is_offered_nothing(
         one.page.flush()
         assert not any(map(one.page.is_shown, ("left-behind", "old-version")))
         assert not one.app.member.is_owner
+
+
+async def test_a_key_with_the_name_of_another_does_not_open_its_journal(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (ann,) = await meet(devices, 1)
+    await devices.close(ann)
+    monkeypatch.setattr(cluster_store, "cluster_name", lambda _: cluster_name(devices.key))
+    await devices.open(ann, new_key(Durability.DISK))
+    with pytest.raises(StorageError, match="clashes with another"):
+        await devices.tasks.pop(ann)
 
 
 async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(

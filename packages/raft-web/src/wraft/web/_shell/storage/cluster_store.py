@@ -221,8 +221,13 @@ class ClusterStore:
     async def recover(self) -> None:
         """Return to the last `flush`, if local storage has fallen behind it.
 
+        Call it before reading the journal.
+
         :raises StorageError: the browser refuses; the next call starts again
         """
+        # A name has only 64 bits, so a stranger could compute a key with the name of another.
+        if (known := self.find_bookmark()) and known.key != self.key:
+            raise StorageError("This link clashes with another one in this browser: get a new link")
         if not await indexeddb.find_member(self.browser, self.app, self.name, BACKUP):
             return
         async with self._backup() as (_, stored):

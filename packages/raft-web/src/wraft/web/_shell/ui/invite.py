@@ -142,7 +142,7 @@ class Invitation:
         is_stored = is_ready and bool(status.keepers)
         code = self._codes.get(self._access)
         ways = (
-            has_link and self._link("" if status.keepers else error),
+            has_link and self._link("" if status.keepers else error, is_shown=is_ready),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
             may_move and has_keepers and keeping is None and h.p(self._change_kind(Kind.KEPT)),
@@ -151,9 +151,8 @@ class Invitation:
             self._access == "edit" and self._other_windows(),
         )
         kind = h.span(KIND_NAMES[kind_of(self._key)], data_testid="kind")
-        shows_kind = has_keepers and not facts.is_changing_kind
         options = h.details(
-            h.summary("Options", shows_kind and (" · ", kind), data_testid="invite-options"),
+            h.summary("Options", has_keepers and (" · ", kind), data_testid="invite-options"),
             is_stored and state,
             may_move and self._moves(),
             is_ready and self._access == "edit" and self._process(status),
@@ -166,7 +165,7 @@ class Invitation:
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
             h.div(ways, hidden=not is_ready),
-            options,
+            not facts.is_changing_kind and options,
             h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
         )
 
@@ -210,13 +209,13 @@ class Invitation:
         together = h.p(text, class_="together", data_testid="together")
         return allows, not (status.keepers or process_text(status, noun)) and together
 
-    def _link(self, error: str) -> h.Child:
+    def _link(self, error: str, *, is_shown: bool) -> h.Child:
         url, can_share = self._urls[self._access], hasattr(self._document.window.navigator, "share")
         is_local = _LOCAL.match(urlsplit(url).netloc) is not None
         return (
             h.div(
                 h.input(readonly=True, value=url, aria_label="Link", data_testid="invite-link"),
-                self._copy_button("copy-link", url, "copy primary", autofocus=True),
+                self._copy_button("copy-link", url, "copy primary", autofocus=is_shown),
                 can_share and button("Share…", "share", self._share, "primary"),
                 class_="copied link",
             ),

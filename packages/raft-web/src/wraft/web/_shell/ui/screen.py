@@ -143,14 +143,12 @@ _ONLY_BORROWED: Final = (
     "Nobody who has this {noun} is here, and this device has not stored it yet. If they do not "
     "come back, save it and open the file under “Your {noun}s”."
 )
-_TELL_AUTHOR: Final = "Tell whoever made the app: the browser's console has the details."
+_TELL_AUTHOR: Final = "Please tell whoever made the app."
 _UNSTORABLE: Final = (
     "A bug in the app has put an invalid value into this {noun}. Your changes are still saved, but "
     f"until it is fixed, you cannot make a new link or open a saved copy. {_TELL_AUTHOR}"
 )
-_UNDONE: Final = (
-    f"This page changed something without saving it, so that has been undone. {_TELL_AUTHOR}"
-)
+_UNDONE: Final = f"A bug in the app showed a change that was never saved. {_TELL_AUTHOR}"
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
     "forked": (
