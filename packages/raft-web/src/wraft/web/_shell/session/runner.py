@@ -10,7 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import Config, Node, name_of
-from wraft.core.errors import StorageFailed, StorageInUse
+from wraft.core.errors import StorageFailed, StorageInUse, Superseded
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_member_id
 from wraft.web._shell.model.copies import Copies
@@ -92,19 +92,26 @@ class MemberRunner:
         self._copy_dialogs.draw()  # also if the member cannot start
         member = identify_member(self._document.window, await store.find_member())
         presenter = await self._assemble(member, bootstrap=bootstrap)
-        async with presenter.node as node:
-            if bootstrap and not node.status().voters:  # It has waited for this cluster before.
-                node.admin.bootstrap()
+        try:
+            async with presenter.node as node:
+                if bootstrap and not node.status().voters:  # It has waited for this cluster.
+                    node.admin.bootstrap()
+                entered()
+                self.presenter = presenter
+                presenter.room.route = self.route  # It may have changed meanwhile.
+                self._stop_if_storage_lost()
+                presenter.open(is_new=bootstrap)
+                try:
+                    await self._stop.wait()
+                finally:
+                    presenter.close()
+                    self.presenter = None
+        except Superseded:  # The page ended before `Copies.watch` could finish the same steps.
+            contents = await store.salvage(self._page.make_state(), None)
+            if contents is None or not self._copies.keep(lambda: contents, "cloned"):
+                raise
             entered()
-            self.presenter = presenter
-            presenter.room.route = self.route  # It may have changed meanwhile.
-            self._stop_if_storage_lost()
-            presenter.open(is_new=bootstrap)
-            try:
-                await self._stop.wait()
-            finally:
-                presenter.close()
-                self.presenter = None
+            self._restart_after(store.clear_member)
         if self._after_stop is not None:
             await self._after_stop()
         return self._after_stop is not None

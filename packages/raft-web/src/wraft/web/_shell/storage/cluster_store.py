@@ -13,18 +13,19 @@ itself, so the page stores a bookmark. Anyone who can read that can also read th
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
-from contextlib import asynccontextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from functools import partial
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import Node, Status, StorageError
-from wraft.core.errors import JournalDamaged, StorageFull
-from wraft.core.memory import MemoryNetwork
+from wraft.core import Node, OperationRefused, Status, StorageError
+from wraft.core.errors import JournalDamaged, StorageFull, Superseded
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.recovery import force_new_cluster
 from wraft.core.unstable import CLOSED, Contents
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import BACKUP, JOURNAL, SYNCED, Browser, IndexedDbStorage
@@ -107,7 +108,6 @@ class ClusterStore:
         self.app = app
         self.area = area
         self.browser = browser
-        self._flushing = asyncio.Lock()
 
     async def find_member(self) -> str | None:
         """Return the id of the member that has its journal here, or None if there is none.
@@ -140,8 +140,20 @@ class ClusterStore:
         """
         if (member := await self.find_member()) is None:
             return None
-        storage, transport = self.open(member), MemoryNetwork().transport()
-        async with Node(empty, node_id=member, storage=storage, transport=transport) as node:
+        new_node = partial(Node, empty, node_id=member, transport=MemoryNetwork().transport())
+        async with AsyncExitStack() as stack:
+            try:
+                node = await stack.enter_async_context(new_node(storage=self.open(member)))
+            except Superseded:  # A clone starts only after a forced recovery, so force a copy.
+                stack.push_async_callback((stored := self.open(member)).close)
+                journal = await stored.load()
+                copy = MemoryStorage(may_tear=journal.may_tear)
+                copy.records, copy.stored_checkpoint = list(journal.records), journal.checkpoint
+                with suppress(OperationRefused):  # It was not a member. The copy may raise too.
+                    await force_new_cluster(copy, member, others_are_lost=True)
+                node = await stack.enter_async_context(new_node(storage=copy))
+                if (status := node.status()).state.error and not status.comparison.replay_differs:
+                    raise  # The journal has more than this version of the app can read.
             closer = node.admin.metadata.get(CLOSED)
             is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
             return None if is_continued else node.salvage()[0]
@@ -210,8 +222,8 @@ class ClusterStore:
         A killed browser loses the last seconds of local storage, which has no fsync, so this copies
         the items to IndexedDB. Errors are ignored, because the step may be what frees space.
         """
-        with suppress(StorageError):
-            async with self._flushing, self._backup() as (backup, _):
+        with suppress(StorageError):  # If a concurrent flush wins, it has written these items too.
+            async with self._backup() as (backup, _):
                 now = max(time.time(), self.load(_FLUSHED, float) + 1)
                 keys = _keys_of(self.area, self.app, self.name)
                 items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
