@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import operator
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -72,6 +73,7 @@ class Transport(MemoryTransport):
     introducers = ()
     error: str | None = None
     left = False
+    schedule_yield: Any = operator.call
 
     def leave(self) -> None:
         self.left = True

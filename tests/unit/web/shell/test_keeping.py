@@ -124,6 +124,30 @@ async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
     assert await listed(ann) == []
 
 
+async def test_changing_the_kind_asks_first_during_an_election(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    """Only a leader can tell this device who has joined while it was away."""
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    await ann.until(lambda: ann.app.member.status.configuration.settled)
+    await devices.close(ann)
+    await keeper.stop()
+    await devices.reload(ann)
+    session = ann.session
+
+    def tap(status: Status) -> None:
+        if status.connected and status.leader is None:
+            session.new_link.change_kind(Kind.DEVICES)
+
+    session.node.observe_status(tap)
+    await keeper.start()
+    await ann.until(lambda: ann.page.is_shown("make-link") or devices.tasks[ann].done())
+    assert not session.rotation.is_busy
+    assert not session.rotation.notes.next_key
+
+
 async def test_the_first_invitation_asks_whether_the_link_should_always_work(
     devices: Devices, keeper: TappedKeeper
 ) -> None:
@@ -219,3 +243,22 @@ async def test_a_device_that_cannot_reach_the_server_is_not_offered_to_continue_
     await settle(ann, 0.05)
     assert not ann.page.text("new-cluster-title")
     assert not ann.page.is_shown("keeper-error"), "it does not know that the copy is gone"
+    await ann.click("invite", "new-link")
+    assert not ann.page.is_shown("without-the-others")
+    assert "the server does not answer" in ann.page.text("new-link-error")
+
+
+async def test_a_link_that_was_replaced_is_not_stored_at_the_server(
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(link_rotation, "_CLOSE_TIMEOUT", 0.01)
+    await keeper.stop()
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    ann.session.new_link.change_kind(Kind.DEVICES)
+    await ann.until(devices.tasks[ann].done)
+    await keeper.start()
+    await devices.reload(ann)
+    assert not await starts_storing(ann)
+    assert ann.session.keeping is not None
+    assert ann.session.keeping.error is None

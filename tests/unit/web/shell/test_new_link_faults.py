@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -20,7 +21,11 @@ from tests.unit.web.shell.test_new_link import has_total, make_link, meet
 from tests.unit.web.shell.test_old_versions import delete, offered
 from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
 from tests.waiting import eventually
+from wraft.core import Admin
+from wraft.core.errors import StateFailed, StorageFailed
+from wraft.storage.indexeddb import BACKUP
 from wraft.transport.common import Durability, new_key
+from wraft.web._shell.session import presenter
 
 
 def is_old_version(key: str) -> bool:
@@ -230,6 +235,85 @@ async def test_changes_that_move_to_the_new_link_are_not_undone_by_its_recovery(
     await follow_the_page(devices, ann, 8)
 
 
+async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devices) -> None:
+    """The others say that the link was replaced, but only this device could have the new one."""
+    devices.key = new_key(Durability.BROWSER)
+    ann, bob = await meet(devices, 2)
+    with every_disk(ann) as disks:
+        make_link(ann)
+        await ann.until(devices.tasks[ann].done)
+    await bob.shows("old-link", "Ask for the new link.")
+    flushed = next(
+        disk
+        for disk in disks
+        if any(name.endswith(BACKUP) and data for name, (_, data) in disk.databases.items())
+    )
+    await kill(devices, ann, flushed)
+    await devices.reload(ann)
+    await ann.until(lambda: bool(ann.app.member.status.recovery.log_summaries))
+    await ann.click("new-cluster-options", "force-new-cluster", "confirm")
+    await devices.restarts(ann)
+    assert await ann.app.member.propose(Add(1)) == 8
+
+
+# --- without the others ---------------------------------------------------------------------------
+
+
+async def test_a_new_link_forces_no_recovery_while_the_others_are_here(devices: Devices) -> None:
+    _, bob = await meet(devices, 2)
+    await bob.click("invite", "new-link")
+    assert not bob.page.is_shown("without-the-others")
+    await bob.click("make-link")
+    await devices.restarts(bob)
+    assert bob.key != devices.key
+
+
+async def test_a_new_link_forces_no_recovery_from_data_that_may_be_wrong(
+    devices: Devices,
+    edit: Any,  # noqa: F811
+) -> None:
+    ann, bob = await meet(devices, 2)
+    await settle(bob, 1)
+    await devices.close(ann)
+    edit()
+    await devices.reload(bob)
+    await bob.shows("saving", "What you see may be wrong.")
+    make_link(bob)
+    await settle(bob)
+    assert not devices.tasks[bob].done()
+    assert "Nothing was changed" in bob.page.text("new-link-error")
+
+
+async def test_no_link_is_made_later_if_the_recovery_failed(devices: Devices) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(ann)
+    await bob.click("invite", "new-link")
+    await bob.shows("without-the-others", "it starts from this device's copy")
+    with patch.object(presenter, "force_new_cluster", side_effect=StorageFailed("it is broken")):
+        await bob.click("make-link")
+        with pytest.raises(StorageFailed):
+            await devices.tasks.pop(bob)
+    for one in ann, bob:
+        await devices.reload(one)
+    await settle(bob)
+    assert not bob.app.member.status.closed
+    assert not bob.page.is_shown("make-link")
+
+
+async def test_a_link_that_failed_after_a_recovery_is_not_made_later(devices: Devices) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(ann)
+    await bob.click("invite", "new-link")
+    await bob.shows("without-the-others", "it starts from this device's copy")
+    with patch.object(Admin, "backup", side_effect=StateFailed("it is broken")):
+        await bob.click("make-link")
+        await devices.restarts(bob)
+        await bob.shows("new-link-error", "Nothing was changed")
+    await devices.reload(bob)
+    await settle(bob)
+    assert not bob.app.member.status.closed
+
+
 # --- a device that gets the link later ------------------------------------------------------------
 
 
@@ -271,6 +355,18 @@ async def test_a_copy_that_could_not_be_taken_from_the_old_link_is_offered_at_th
     await devices.reload(bob)
     await bob.shows("old-version", "kept its earlier version")
     assert offered(bob) == 7
+
+
+async def test_submitted_text_stays_under_the_old_link_until_it_fits(devices: Devices) -> None:
+    bob, key = await miss_the_new_link(devices)
+    old, new = (f"raft-web-submitted/counter/{one}/1" for one in (devices.key, key))
+    bob.area.setItem(old, text := '{"title": "milk"}')
+    await devices.open(bob, key)
+    for is_full, expected in (True, [text, None]), (False, [None, text]):
+        with no_space(bob, new.__eq__ if is_full else lambda _: False):
+            await bob.click("add-left-behind")
+            await devices.restarts(bob)
+        assert [bob.area.items.get(item) for item in (old, new)] == expected
 
 
 async def set_aside(devices: Devices, browser: Browser) -> None:

@@ -10,14 +10,24 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
-from tests.unit.web.shell.faults import disk_of, every_disk, kill, kill_since, no_space, settle
+from tests.unit.web.shell.faults import (
+    disk_of,
+    every_disk,
+    kill,
+    kill_since,
+    no_space,
+    settle,
+)
 from tests.unit.web.shell.test_new_link import has_total, meet
-from tests.unit.web.shell.test_new_link_faults import is_old_version, set_aside
+from tests.unit.web.shell.test_new_link_faults import is_old_version, miss_the_new_link, set_aside
 from tests.unit.web.shell.test_old_versions import delete, offered, switch, with_total
 from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
 from wraft.core import Context, Node
-from wraft.core.errors import StorageFailed
-from wraft.transport.common import Durability, new_key
+from wraft.core.errors import StorageFailed, Superseded
+from wraft.core.interfaces import Journal
+from wraft.storage.indexeddb import IndexedDbStorage
+from wraft.transport.common import Durability, Kind, new_key
+from wraft.web._shell.storage.cluster_store import LINK_NOTES
 from wraft.web.app import PageOptions
 
 
@@ -82,6 +92,42 @@ async def test_a_page_stops_as_soon_as_its_storage_is_deleted(
     else:
         delete_site_data(bob)
     await bob.shows("problem", "This device has stopped")
+
+
+async def test_a_kept_list_shows_after_a_kill_what_it_showed_before(devices: Devices) -> None:
+    devices.key = new_key(kind=Kind.KEPT)
+    ann, *others = await meet(devices, 3, target_size=3)
+    await settle(ann, 1)
+    await ann.app.member.propose(Add(1))
+    await asyncio.sleep(0.01)
+    await kill(devices, ann, disk_of(ann))
+    for one in others:
+        await devices.close(one)
+    await devices.reload(ann)
+    assert ann.app.member.state.total == 8
+
+
+async def test_a_flush_is_durable_even_if_an_earlier_one_is_slow(devices: Devices) -> None:
+    ann = Browser()
+    before, load, delays = disk_of(ann), IndexedDbStorage.load, [1.0]
+
+    async def slow_load(storage: IndexedDbStorage) -> Journal:
+        delay = delays.pop() if delays else 0
+        journal = await load(storage)
+        await asyncio.sleep(delay)  # The browser takes its time to estimate the free space.
+        return journal
+
+    with patch.object(IndexedDbStorage, "load", slow_load):
+        slow = asyncio.create_task(ann.store.flush())
+        await asyncio.sleep(0.1)
+        for key in "first", "second":
+            ann.store.save(LINK_NOTES, key)
+            await ann.store.flush()
+        await slow
+    await kill_since(devices, ann, before)
+    ann.open()
+    await ann.store.recover()
+    assert ann.store.load(LINK_NOTES, str) == "second"
 
 
 async def test_a_list_that_was_waited_for_can_still_be_created(devices: Devices) -> None:
@@ -318,3 +364,120 @@ async def test_a_change_that_blocks_all_others_can_be_dropped(
     await devices.restarts(ann)
     ann.app.member.propose(Add(1))
     await has_total(ann, 8)
+
+
+async def test_a_second_decision_does_not_replace_the_one_in_progress(devices: Devices) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(ann)
+    await bob.click("new-cluster-options", "force-new-cluster", "confirm")
+    bob.session.node._started().on_superseded()  # On its own, this deletes the journal.
+    await devices.restarts(bob)
+    await has_total(bob, 7)
+
+
+# --- clones ---------------------------------------------------------------------------------------
+
+
+class Unable(Counter):
+    """A version of the app that cannot apply the log."""
+
+    app_name = "Counter"
+
+    def apply(self, command: Add, context: Context) -> int:
+        raise MemoryError
+
+
+async def stop_as_a_clone(browser: Browser) -> None:
+    """Leave it with a journal that is marked, and a state that was not set aside."""
+    with no_space(browser, is_old_version):
+        browser.session.node._started().on_superseded()
+        await browser.shows("old-version", "no space")
+
+
+@pytest.mark.parametrize("has_snapshot", [False, True])
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_clone_whose_state_did_not_fit_offers_it_after_a_reload(
+    devices: Devices, durability: Durability, *, has_snapshot: bool
+) -> None:
+    devices.key = new_key(durability)
+    ann, bob = await meet(devices, 2)
+    if has_snapshot:
+        bob.session.node.admin.take_snapshot()
+    await bob.app.member.propose(Add(1))
+    await stop_as_a_clone(bob)
+    await ann.app.member.propose(Add(1))
+    with no_space(bob, is_old_version):
+        for _ in range(2):  # Reading the journal must not let the clone run again.
+            await devices.reload(bob)
+            assert isinstance(devices.tasks.pop(bob).exception(), Superseded)
+            assert offered(bob) == 8
+    await devices.reload(bob)
+    await devices.restarts(bob)
+    await has_total(bob, 9)
+    assert offered(bob) == 8
+
+
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_clone_that_is_killed_at_any_moment_keeps_its_state(
+    devices: Devices, durability: Durability
+) -> None:
+    devices.key = new_key(durability)
+    (ann,) = await meet(devices, 1)
+    await settle(ann, 1)
+    with every_disk(ann) as disks:
+        ann.session.node._started().on_superseded()
+        await ann.until(devices.tasks[ann].done)
+    disks = [disk._replace(items=disks[0].items) for disk in disks]
+    for disk in (one for n, one in enumerate(disks) if one not in disks[:n]):
+        await kill(devices, ann, disk)
+        await devices.reload(ann)
+        if devices.tasks[ann].done():
+            await devices.restarts(ann)
+        is_set_aside = ann.page.is_shown("old-version")
+        assert (offered(ann) if is_set_aside else ann.app.member.state.total) == 7
+
+
+async def test_the_journal_of_a_clone_stays_until_the_app_can_read_it(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    await settle(ann, 1)
+    await stop_as_a_clone(ann)
+    with patch.object(CounterApp, "make_state", Unable):
+        await devices.reload(ann)
+    assert isinstance(devices.tasks.pop(ann).exception(), Superseded)
+    await devices.reload(ann)
+    assert offered(ann) == 7
+
+
+async def test_the_state_of_a_clone_is_offered_under_the_new_link(devices: Devices) -> None:
+    bob, key = await miss_the_new_link(devices)
+    await devices.reload(bob)
+    await stop_as_a_clone(bob)
+    await devices.open(bob, key)
+    await bob.shows("old-version", "kept its earlier version")
+    assert offered(bob) == 7
+
+
+async def test_nothing_seems_missing_to_a_member_that_has_yet_to_apply_the_log(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    _, bob = await meet(devices, 2)
+    monkeypatch.setattr(CounterApp, "make_state", Unable)
+    await set_aside(devices, bob)
+    node = bob.session.node
+    await bob.until(lambda: node.node_id in node.status().learners)
+    await bob.click("add-old-version")
+    assert "Wait until this device has joined again." in bob.messages
+
+
+async def test_a_tab_that_thaws_does_not_mistake_its_successor_for_a_clone(
+    devices: Devices,
+) -> None:
+    (ann,) = await meet(devices, 1)
+    node = ann.session.node
+    ann.transport.schedule_yield(node._started().on_superseded)  # A peer tells it first.
+    await asyncio.sleep(0.1)
+    ann.runner.abandon()
+    await settle(ann)
+    await devices.reload(ann)
+    assert not ann.page.is_shown("old-version")
+    assert (ann.session.node.node_id, ann.app.member.state.total) == (node.node_id, 7)

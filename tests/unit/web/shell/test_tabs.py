@@ -13,6 +13,7 @@ from tests.unit.web.shell.faults import SETTLE_TIME
 from tests.unit.web.shell.tabs import Tab, Tabs
 from tests.waiting import eventually
 from wraft.core.errors import StorageInUse
+from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
 from wraft.transport.common.unstable.cluster_key import parse_invitation
 
@@ -111,6 +112,23 @@ async def test_the_address_has_the_new_link_before_the_page_reloads(tabs: Tabs) 
     assert room.key == parse_invitation(tab.location.hash)
     assert await room.propose(Add(1)) == 8
     await room.close()
+
+
+async def test_changes_are_taken_from_the_old_link_after_its_tab_has_stopped(tabs: Tabs) -> None:
+    first = await with_data(tabs)
+    old_link = first.location.hash
+    first.page.click("invite", "new-link", "make-link")
+    await eventually(lambda: first.location.reload.called)
+    await (old := tabs.open(old_link)).shows_app()
+    old.app.member.propose(Add(1))
+    tabs.network = MemoryNetwork()  # The member has the same id under both links.
+    new = tabs.open(first.location.hash)
+    await eventually(lambda: new.page.is_shown("add-left-behind"))
+    new.page.click("add-left-behind")
+    await eventually(lambda: new.location.reload.called)
+    assert "open in another tab now" in old.error
+    await (reloaded := tabs.open(new.location.hash)).shows_app()
+    assert await reloaded.app.member.propose(Add(1)) == 9
 
 
 async def test_a_room_is_deleted_only_on_request_and_never_under_another_tab(tabs: Tabs) -> None:

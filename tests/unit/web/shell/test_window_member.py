@@ -137,6 +137,18 @@ async def test_without_a_leader_changes_wait_for_the_next_start(
         assert not any(member.changes)
 
 
+async def test_a_change_that_was_refused_before_the_room_existed_is_reported(
+    html: FakePage,
+) -> None:
+    queue: dict[int, bytes] = {}
+    async with make_node(queue) as node:
+        change = node.enqueue(Add(13), lambda _: None)
+        await until(lambda: change.error is not None, "it was not refused", 60)
+        make_member(html, node).continue_changes()
+    assert "13 is not counted" in html.lines[0]
+    assert queue == {}
+
+
 async def test_a_borrowed_state_is_not_shown_with_changes_that_it_may_include(
     html: FakePage,
 ) -> None:
