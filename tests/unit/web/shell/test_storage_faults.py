@@ -237,7 +237,7 @@ async def test_a_new_version_does_not_overwrite_one_after_a_deletion(devices: De
         await ann.app.member.propose(Add(1))
         await has_total(bob, total)
         await set_aside(devices, bob)
-        await bob.shows("saving", "Saved on 2 devices.")
+        await bob.shows("saving", "Saved. 2 devices connected.")
     assert await all_offered(bob) == [9, 10]
 
 
@@ -265,7 +265,7 @@ async def test_a_version_is_not_retired_because_of_a_state_that_may_be_wrong(
     ann = await with_total(devices, 7)
     other = await switch(devices, ann, 4)
     await devices.restarts(ann)
-    await ann.shows("saving", "Saved on 2 devices.")
+    await ann.shows("saving", "Saved. 2 devices connected.")
     await devices.close(other)
     edit()
     await devices.reload(ann)
@@ -287,7 +287,7 @@ async def test_what_is_missing_is_added_once_even_if_two_people_add_it(devices: 
     ann = await with_total(devices, 7)
     other = await switch(devices, ann, 1)
     await devices.restarts(ann)
-    await ann.shows("saving", "Saved on 2 devices.")
+    await ann.shows("saving", "Saved. 2 devices connected.")
     await ann.click("add-old-version")
     await other.app.member.propose(Add(6))
     await has_total(ann, 7)
@@ -308,7 +308,7 @@ async def test_a_version_that_cannot_be_added_stays_until_the_user_is_done(
     monkeypatch.setattr(CounterApp, "options", PageOptions(lambda *_: [("a vote", None)]))
     _, bob = await meet(devices, 2)
     await set_aside(devices, bob)
-    await bob.shows("saving", "Saved on 2 devices.")
+    await bob.shows("saving", "Saved. 2 devices connected.")
     await bob.click("add-old-version", "cancel")
     assert offered(bob) == 7
 

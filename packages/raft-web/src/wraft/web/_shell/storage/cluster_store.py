@@ -13,6 +13,7 @@ itself, so the page stores a bookmark. Anyone who can read that can also read th
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
@@ -108,6 +109,7 @@ class ClusterStore:
         self.app = app
         self.area = area
         self.browser = browser
+        self._flushing = asyncio.Lock()
 
     async def find_member(self) -> str | None:
         """Return the id of the member that has its journal here, or None if there is none.
@@ -222,8 +224,8 @@ class ClusterStore:
         A killed browser loses the last seconds of local storage, which has no fsync, so this copies
         the items to IndexedDB. Errors are ignored, because the step may be what frees space.
         """
-        with suppress(StorageError):  # If a concurrent flush wins, it has written these items too.
-            async with self._backup() as (backup, _):
+        with suppress(StorageError):
+            async with self._flushing, self._backup() as (backup, _):
                 now = max(time.time(), self.load(_FLUSHED, float) + 1)
                 keys = _keys_of(self.area, self.app, self.name)
                 items = {key: self.area.getItem(key).encode(errors="surrogatepass") for key in keys}
