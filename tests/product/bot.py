@@ -17,7 +17,7 @@ from wraft.transport.common import new_member_id
 
 def new_disk() -> dict[str, Any]:
     """Return options that act as a data directory, whose threads cannot run in virtual time."""
-    config = Config(voter_priority=0)
+    config = Config(voter_priority=0, is_volatile=False)
     return {"storage": MemoryStorage(), "node_id": new_member_id(""), "config": config}
 
 

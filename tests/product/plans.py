@@ -42,7 +42,8 @@ FEATURES = {
     "releases": "author.release+reload author.release+reload+add author.older reload export "
     "author.fork+reload author.revert+reload "
     "author.random+reload+add+wait+reload",
-    "bots": "bot.start+bot.add bot.add bot.stop bot.kill bot.older bot.newer bot.start+bot.meddle",
+    "bots": "bot.start+bot.add bot.add bot.stop bot.kill bot.older bot.newer bot.start+bot.meddle "
+    "bot.worker+bot.add+wait+bot.kill+add",
     "stored bots": "bot.resume+bot.add bot.stop bot.kill bot.edited+bot.add bot.meddle2 "
     "bot.resume+bot.meddle+bot.stop bot.resume+bot.meddle1+bot.add+bot.stop "
     "bot.resume+bot.meddle2+bot.kill bot.resume+bot.meddle3+add "

@@ -37,6 +37,7 @@ from tests.product.versions import (
 from tests.product.world import Connectivity, Device, DishonestWorld, Element, World
 from wraft import cli
 from wraft.core import Viewer
+from wraft.core.memory import MemoryStorage
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import Kind
 from wraft.transport.common.unstable.cluster_key import kind_of
@@ -182,7 +183,10 @@ class Story:
             self._false_reasons.discard("unstorable")
 
     async def _drive_bot(self, action: str, route: int = 0) -> None:
-        """With "resume" and "edited", the bot starts from what it stored in its earlier runs."""
+        """With "resume" and "edited", the bot starts from what it stored in its earlier runs.
+
+        With "worker", it has a `MemoryStorage` and the default settings, as in a web worker.
+        """
         if action in {"add", "meddle"}:
             if self._bot is not None:
                 if text := self.new_text() if action == "add" else "":
@@ -194,13 +198,16 @@ class Story:
         self.on_fault()
         newer = min(self._deployed + 1, CORRECTED)
         stored = {"resume": self._deployed, "edited": EDITED}
-        number = {"start": self._deployed, "older": FIRST, "newer": newer, **stored}.get(action)
+        fresh = {"start": self._deployed, "worker": self._deployed, "older": FIRST, "newer": newer}
+        number = {**fresh, **stored}.get(action)
         if number is not None:
             if action == "newer":
                 self._released = max(self._released, number)
             self._on_shipped(number)
             version, key = versions_of(self._plan.app)[number], self.keys[-1]
             disk = self._bot_disks[key] if action in stored else {}
+            if action == "worker":
+                disk = {"storage": MemoryStorage()}
             self._bot = Bot(version, key, self.oracle.on_acknowledged, disk)
             self.world.start_bot(self._bot)
 

@@ -19,10 +19,12 @@ from tests.docs.follow import SAVE, blocks_of
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import serve_folder
+from wraft.core import Config
 
 pytestmark = pytest.mark.nightly
 
 INTRODUCER = "ws://localhost:8000/v1"
+KEEPER = "ws://localhost:8000/keeper/v1"
 EXAMPLE = ROOT / "examples/pyscript"
 GUIDE = blocks_of((ROOT / "docs/how_to/join_from_a_page.md").read_text())
 
@@ -40,6 +42,26 @@ IN_A_WORKER = """async () => {
   worker.terminate();
   return data;
 }"""
+
+START_WORKER = """key => {
+  window.worker = new Worker("worker.js", { type: "module" });
+  worker.onmessage = ({ data }) => (window.claps = data);
+  worker.postMessage(key);
+}"""
+
+PYSCRIPT_WORKER = """<!doctype html>
+<link rel="icon" href="data:,">
+<script>new BroadcastChannel("claps").onmessage = ({ data }) => (window.claps = data);</script>
+<script type="module" src="pyscript/core.js"></script>
+<script type="py" worker config='{
+  "interpreter": "/node_modules/pyodide/pyodide.mjs",
+  "files": {"./wraft.zip": "./*", "./applause.py": "", "./worker.py": ""}
+}'>
+from js import BroadcastChannel
+from worker import run
+
+await run("KEY", BroadcastChannel.new("claps").postMessage)
+</script>"""
 
 Open = Callable[[str], Page]
 
@@ -124,7 +146,7 @@ def guide(folder: Path, introducer: IntroducerProcess) -> Iterator[str]:
     for block in GUIDE:
         if saved := SAVE.search(block.before):
             code = block.code.replace(INTRODUCER, introducer.url)
-            code = code.replace("const pyodide =", "const pyodide = window.python =")
+            code = code.replace("const pyodide =", "const pyodide = self.python =")
             (folder / saved[1]).write_text(code)
         elif block.language == "sh":
             run(block.code, folder)
@@ -253,3 +275,37 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, "await room.close(delete=True)")
     assert new_key not in ben.evaluate("JSON.stringify(localStorage)")
     expect(ben.locator("wraft-bar")).to_have_count(0)
+
+
+def test_the_guide_s_worker_shares_a_room_and_the_page_outlives_it(
+    guide: str, folder: Path, open_page: Open, introducer: IntroducerProcess, tmp_path: Path
+) -> None:
+    introducer.kill()
+    introducer.start("--keep", str(tmp_path))
+    keeper = introducer.page_keeper_url.format(hostname="a.localhost")
+    recipe = folder / "worker.py"
+    recipe.write_text(recipe.read_text().replace(KEEPER, keeper))
+    state = (folder / "main.py").read_text().partition("def draw")[0]
+    (folder / "applause.py").write_text(re.sub(r"from (js|wraft\.web) .*", "", state))
+    page = open_page(guide)
+    expect(page.locator("#status")).to_contain_text("Saved on this device")
+    join = f"join(Applause, introducer='{introducer.url}', keepers={[keeper]}, kind='devices'"
+    python(page, f"room = await {join}, create=True)\nroom.observe(draw)\nawait room.do.clap()")
+    key = python(page, "room.key")
+
+    page.evaluate(START_WORKER, key)
+    expect(page.locator("#claps")).to_have_text("2")
+    page.click("#clap")
+    page.wait_for_function("window.claps === 3")
+
+    shutil.copytree(ROOT / "node_modules/@pyscript/core/dist", folder / "pyscript")
+    (folder / "pyscript.html").write_text(PYSCRIPT_WORKER.replace("KEY", key))
+    other = open_page(f"{guide}pyscript.html")
+    other.wait_for_function("window.claps === 4")
+
+    # By now a process would have taken the page's vote.
+    page.wait_for_timeout(1200 * Config().replacement_timeout)
+    page.evaluate("worker.terminate()")
+    other.close()
+    assert python(page, "list(room.status.voters) == [room.status.node_id]")
+    assert python(page, "await room.do.clap()\nroom.state.claps") == 5

@@ -16,10 +16,10 @@ from wraft.core._types import CLOSED
 from wraft.core.errors import InvalidState
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member
+from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member, Metrics
 from wraft.node._data_directory import default_name
 from wraft.testing.conformance._waiting import until
-from wraft.transport.common import is_member_name
+from wraft.transport.common import is_member_name, new_member_id
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"
@@ -189,6 +189,40 @@ async def test_only_a_member_that_stores_takes_the_vote_of_a_window(*, stores: b
         else:
             await asyncio.sleep(20 * config.replacement_timeout)
             assert set(window.status().voters) == {window.node_id}
+
+
+@pytest.mark.parametrize("priority", [0, 1, 2])
+@pytest.mark.parametrize("kind", ["node", "member", "measured member"])
+async def test_a_member_that_stores_continues_after_two_that_do_not(
+    kind: str, priority: int
+) -> None:
+    network = MemoryNetwork()
+    config = replace(FAST, replacement_timeout=0.01)
+
+    async def visit(stack: AsyncExitStack) -> Node[KeyValue]:
+        options: dict[str, Any] = {"transport": network.transport(), "config": config}
+        if kind != "member":
+            options.update(storage=MemoryStorage(), node_id=new_member_id())
+        if kind == "node":
+            return await stack.enter_async_context(Node(KeyValue(), **options))
+        metrics = None if kind == "member" else Metrics()
+        member = Member(KeyValue(), KEY, metrics=metrics, **options)
+        return (await stack.enter_async_context(member)).node
+
+    async with Node(
+        KeyValue(),
+        node_id="a",
+        storage=MemoryStorage(),
+        transport=network.transport(),
+        config=replace(config, voter_priority=priority, is_volatile=False),
+        bootstrap=True,
+    ) as stored:
+        async with AsyncExitStack() as stack:
+            for visitor in await visit(stack), await visit(stack):
+                await visitor.propose(KeyValue.put("bid", "6"))
+            await asyncio.sleep(100 * config.replacement_timeout)
+            assert set(stored.status().voters) == {"a"}
+        await stored.propose(KeyValue.put("bid", "7"))
 
 
 @pytest.mark.slow

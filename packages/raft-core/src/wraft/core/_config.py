@@ -4,7 +4,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core._checks import check_number
+from wraft.core._checks import check_number, check_type
 from wraft.core._types import MAX_ITEMS
 from wraft.core.errors import InvalidConfig
 
@@ -93,6 +93,10 @@ class Config(Struct, frozen=True, kw_only=True):
     a browser window 1. A phone on battery and a ``wraft.node.Member`` that stores nothing have 0.
     If any member has 2 or more, only such members vote, unless a client chooses otherwise.
     """
+    is_volatile: bool | None = None
+    """Whether the storage ends with this member; by default, whether it is a ``MemoryStorage``.
+    While any voter is not volatile, a volatile member has priority 0, and is not promoted.
+    """
     max_members: int = 128
     """The maximum number of voters and learners that a leader adds automatically; see
     ``docs/explanation/performance.md`` for the cost of each. At the limit, a new member displaces a
@@ -147,7 +151,9 @@ class Config(Struct, frozen=True, kw_only=True):
     def __post_init__(self) -> None:
         for name, kind in Config.__annotations__.items():
             value = getattr(self, name)
-            check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
+            if name != "is_volatile":
+                check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
+        check_type("is_volatile", self.is_volatile, bool | None, "True, False or None")
         if self.election_timeout < 2 * self.heartbeat_interval:
             least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"
             raise self._error("election_timeout", f"{least}, ideally ten times")

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from wraft.core._consensus.extensions.amnesia import known_recovering
 from wraft.core._consensus.extensions.lagging import lagging_members
 from wraft.core._consensus.extensions.state_versions import members_versions, outdated_members
+from wraft.core._consensus.membership.automatic import priority_of
 from wraft.core._consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.quorum import fault_tolerance
@@ -104,7 +105,7 @@ class PeersStatus(Struct, frozen=True, kw_only=True):
     stalled disk. The leader reports them to all members."""
     voter_priorities: dict[NodeId, int] = {}
     """The ``Config.voter_priority`` of this member and of each peer that has reported one: 2 for a
-    process, 1 for a browser window, 0 for a phone on battery."""
+    process, 1 for a browser window, 0 for a phone on battery; see also ``Config.is_volatile``."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers with an incompatible version, and a message on which member to update."""
     in_cluster: tuple[NodeId, ...] = ()
@@ -276,7 +277,9 @@ def status_of(raft: Raft, error: str | None) -> Status:
         ),
         peers=PeersStatus(
             in_cluster=peers_in_cluster(raft),
-            voter_priorities=_voter_priorities(raft),
+            voter_priorities={
+                one: priority_of(raft, one) for one in sorted({raft.node_id, *raft.headers})
+            },
             lagging_members=tuple(sorted(lagging)),
             progress=_progress(raft),
         ),
@@ -297,12 +300,6 @@ def status_of(raft: Raft, error: str | None) -> Status:
 def _role(raft: Raft) -> Role:
     votes = raft.node_id in raft.configuration.all_voters
     return Role.LEARNER if raft.role is Role.FOLLOWER and not votes else raft.role
-
-
-def _voter_priorities(raft: Raft) -> dict[NodeId, int]:
-    known = {peer: header.voter_priority for peer, header in raft.headers.items()}
-    known[raft.node_id] = raft.config.voter_priority
-    return dict(sorted(known.items()))
 
 
 def _fault_tolerance(raft: Raft, alive: frozenset[NodeId]) -> int:

@@ -125,6 +125,26 @@ def test_a_voter_that_was_never_heard_does_not_count_as_a_process() -> None:
     assert run(member, 6.0, "bd") == of("abd", "c")
 
 
+def test_a_volatile_member_does_not_replace_a_window() -> None:
+    member = windows(of("abc"))
+    member.step(HeaderReceived("x", Header(is_volatile=True)))
+    connect(member, "bx")
+    assert run(member, 20.0, "bx") == of("abc", "x")
+
+
+def test_a_volatile_voter_does_not_count_as_a_process_among_windows() -> None:
+    member = windows(of("abc"))
+    member.step(HeaderReceived("c", Header(is_volatile=True)))
+    assert run(member, 20.0, "bc") == of("abc")
+
+
+def test_volatile_members_replace_a_voter_that_was_never_heard() -> None:
+    member = settled(of("abc", "d"), replace(AS_PROCESS, is_volatile=True))
+    member.step(*(HeaderReceived(peer, Header(is_volatile=True)) for peer in "bd"))
+    connect(member, "bd")
+    assert run(member, 6.0, "bd") == of("abd", "c")
+
+
 def test_a_cluster_of_a_process_grows_only_by_processes() -> None:
     member = single_voter("bcx", AS_PROCESS)
     member.step(HeaderReceived("b", WINDOW), HeaderReceived("c", WINDOW))

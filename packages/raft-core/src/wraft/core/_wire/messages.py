@@ -583,7 +583,7 @@ class Header(Struct, frozen=True, array_like=True):
     - ``generation``: the number of forced recoveries; ``survivor`` names the latest, if known.
     - ``state_version``: the latest state version that it supports.
     - ``can_apply``: False if it has stopped at an entry that it cannot apply.
-    - ``voter_priority``: from its ``Config``.
+    - ``voter_priority`` and ``is_volatile``: from its ``Config``.
     - ``app``: the name of its State; a keeper has none.
     - ``upgrade``: the cluster's release and its own, if its own is a successor.
     """
@@ -596,6 +596,7 @@ class Header(Struct, frozen=True, array_like=True):
     voter_priority: Count = 2
     app: Name = ""
     upgrade: tuple[Release, Release] | None = None
+    is_volatile: bool = False
 
     @property
     def origin(self) -> tuple[str, int, str]:

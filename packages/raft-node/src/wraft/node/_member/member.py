@@ -90,8 +90,7 @@ class Member(Generic[S_co]):
     :param transport: an unstarted transport to use instead of all the network options above
     :param data_directory: where the member stores its data. It is locked while the member runs.
         Without this or `storage`, the member persists nothing and cannot be restarted. Its
-        `Config.voter_priority` is then 0, so that it never displaces a window or another process as
-        a voter
+        `Config.voter_priority` is then 0; see also `Config.is_volatile`
     :param storage: a storage that has not been loaded, instead of `data_directory`
     :param node_id: the id of the member that `storage` belongs to, or None for a new member
     :param name: the name of a new member. If a member loses its storage, a new member with the same
@@ -160,7 +159,7 @@ class Member(Generic[S_co]):
         self.data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self.data_directory)
         if data_directory is None and storage is None:
-            # Otherwise it would become the only voter among windows, yet could never restart.
+            # If it bootstraps the cluster, it then yields its vote to a process that stores.
             config = replace(config or Config(), voter_priority=0)
         self._wall_clock = wall_clock
         self._config, self._metrics, self._checks = config, metrics, checks
@@ -200,6 +199,9 @@ class Member(Generic[S_co]):
 
             is_stored = storage is not None
             storage = MemoryStorage() if storage is None else storage
+            config = self._config or Config()
+            if config.is_volatile is None:  # The metrics hide the storage's class from the node.
+                config = replace(config, is_volatile=isinstance(storage, MemoryStorage))
             if self._metrics is not None:
                 storage = self._metrics.measure(storage, identity.node_id)
             self.node_id = identity.node_id
@@ -208,7 +210,7 @@ class Member(Generic[S_co]):
                 node_id=identity.node_id,
                 storage=storage,
                 transport=self.transport,
-                config=self._config,
+                config=config,
                 applying=applying,
                 keep_corrupt=keep_corrupt,
                 snapshot_on_exit=is_stored,

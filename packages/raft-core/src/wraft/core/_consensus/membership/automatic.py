@@ -14,6 +14,7 @@ Up to the target size, members vote; all others are learners. The leader follows
   which rules out flapping members. All voters must be reachable, so that the joint configuration
   tolerates as many failures as before. A sole voter yields only to a process, because it gives up
   the ability to continue alone.
+- While any voter stores its data, no volatile member is promoted, because it never returns to vote.
 - Having been connected longer is no reason to replace a voter, because every change has a cost.
 
 If a peer connects while the cluster has ``Config.max_members``, it displaces a disconnected
@@ -34,7 +35,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from wraft.core._config import PROCESS
+from wraft.core._config import PROCESS, Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.state_versions import outdated_members
 from wraft.core._consensus.membership.other_clusters import may_join, own_header
@@ -56,9 +57,10 @@ def next_configuration(
     # A learner that has just disconnected must not become a voter: its vote may be needed soon.
     # One that cannot apply the log could not lead.
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
+    ready = frozenset(learner for learner in ready if not _is_too_volatile(raft, learner))
     target_size = configuration.target_size or config.target_size
     if _only_processes_vote(raft, ready):
-        ready = frozenset(learner for learner in ready if _priority(raft, learner) >= PROCESS)
+        ready = frozenset(learner for learner in ready if priority_of(raft, learner) >= PROCESS)
         if (changed := _next_without_windows(raft, leadership, ready, target_size)) is not None:
             return changed
     disconnected = configuration.all_voters - raft.connected - {raft.node_id}
@@ -126,7 +128,7 @@ def _only_processes_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
     """Whether a process votes or could vote, and no client has made a window a voter."""
     configuration = raft.configuration
     if any(
-        _priority(raft, one) < PROCESS
+        priority_of(raft, one) < PROCESS
         for one in configuration.chosen
         if one in configuration.voters
     ):
@@ -143,7 +145,7 @@ def _next_without_windows(
     :param ready: the processes that can become voters
     """
     configuration = raft.configuration
-    if all(_priority(raft, voter) >= PROCESS for voter in configuration.voters):
+    if all(priority_of(raft, voter) >= PROCESS for voter in configuration.voters):
         return None
     voters = [
         voter
@@ -162,12 +164,12 @@ def _next_exchange(
     raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
 ) -> Configuration | None:
     voters = raft.configuration.voters
-    lowest = min(_priority(raft, voter) for voter in voters)
-    better = [one for one in ready if _priority(raft, one) > lowest and _is_stable(raft, one)]
+    lowest = min(priority_of(raft, voter) for voter in voters)
+    better = [one for one in ready if priority_of(raft, one) > lowest and _is_stable(raft, one)]
     if not better or not all(_is_available(raft, leadership, voter) for voter in voters):
         return None
     stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
-    priorities = {member: _priority(raft, member) for member in stable}
+    priorities = {member: priority_of(raft, member) for member in stable}
     return next_exchange(raft.configuration, stable=stable, priorities=priorities)
 
 
@@ -176,7 +178,7 @@ def _is_closed(raft: RaftState, voter: NodeId) -> bool:
 
     People often close several in a row. A voter that a client has chosen keeps its place longer.
     """
-    return _priority(raft, voter) < PROCESS and voter not in raft.configuration.chosen
+    return priority_of(raft, voter) < PROCESS and voter not in raft.configuration.chosen
 
 
 def _is_available(raft: RaftState, leadership: Leadership, voter: NodeId) -> bool:
@@ -201,19 +203,30 @@ def _candidates(raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
 def _best_first(raft: RaftState, members: Iterable[NodeId]) -> list[NodeId]:
     """Sort by suitability as a voter: by priority, then the leader, then the longest connected."""
     since = raft.connected_since
-    return sorted(members, key=lambda one: (-_priority(raft, one), since.get(one, -inf), one))
+    return sorted(members, key=lambda one: (-priority_of(raft, one), since.get(one, -inf), one))
 
 
-def _priority(raft: RaftState, member: NodeId) -> int:
-    if member == raft.node_id:
-        return raft.config.voter_priority
-    return raft.headers.get(member, NO_HEADER).voter_priority
+def priority_of(raft: RaftState, member: NodeId) -> int:
+    """Return a member's effective ``Config.voter_priority``."""
+    return 0 if _is_too_volatile(raft, member) else _declared(raft, member).voter_priority
+
+
+def _is_too_volatile(raft: RaftState, member: NodeId) -> bool:
+    """Whether a member stores nothing, although this member or a voter is known to."""
+    return bool(_declared(raft, member).is_volatile) and not all(
+        _declared(raft, one).is_volatile
+        for one in (raft.node_id, *raft.headers.keys() & raft.configuration.voters)
+    )
+
+
+def _declared(raft: RaftState, member: NodeId) -> Config | Header:
+    return raft.config if member == raft.node_id else raft.headers.get(member, NO_HEADER)
 
 
 def _is_process(raft: RaftState, member: NodeId) -> bool:
     """Whether a member has declared itself a process. An unknown one may be a window."""
     is_known = member == raft.node_id or member in raft.headers
-    return is_known and _priority(raft, member) >= PROCESS
+    return is_known and priority_of(raft, member) >= PROCESS
 
 
 def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:

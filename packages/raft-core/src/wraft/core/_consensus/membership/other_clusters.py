@@ -42,6 +42,7 @@ def own_header(raft: RaftState) -> Header:
         raft.config.voter_priority,
         raft.app,
         own_upgrade(raft),
+        bool(raft.config.is_volatile),
     )
 
 
