@@ -180,6 +180,8 @@ class Window(Generic[T]):
         """Return the elements of the page."""
         replica = self._visit.replica
         replica.check_unchanged()  # by a handler
+        if self._visit.app.view is None:
+            raise TypeError("A view in JavaScript needs a browser. Test the State with a Replica")
         page = nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
         replica.check_unchanged()
         _check_keys(page)

@@ -29,6 +29,7 @@ import wraft.web._shell.session.runner
 import wraft.web._shell.session.viewing
 import wraft.web._shell.ui.document
 import wraft.web._shell.ui.overview
+import wraft.web._view.javascript
 import wraft.web._view.rendering
 import wraft.web.app
 

@@ -3,6 +3,7 @@ import { closeOnBack, closeOnEscapeOrTap } from "./dismiss.mjs";
 import { install, keepSite, reload, requestUpdate } from "./keep_site.mjs";
 import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { unmetRequirement } from "./requirements.mjs";
+import { mountModule } from "./room.mjs";
 import { mount } from "./view.mjs";
 
 const root = document.documentElement;
@@ -76,6 +77,9 @@ async function loadSite() {
   }
   return response.json();
 }
+
+// Even if the view is broken, the member runs, so that its data can be saved as a file.
+const loadView = () => config.view && import(new URL(config.view, location.href)).catch((error) => error);
 
 // Lets later visits start in a third of the time.
 function storeSnapshot() {
@@ -173,10 +177,10 @@ try {
   if (root.dataset.lastView) await painted();
   addEventListener("unhandledrejection", onRejection);
   const read = downloadAll(files.sizes, stopLoading);
-  const parts = Promise.all([loadSite(), startPython(files, read), startTicker()]);
-  const [settings, python, ticker] = await Promise.race([failure, parts]);
+  const parts = Promise.all([loadSite(), startPython(files, read), startTicker(), loadView()]);
+  const [settings, python, ticker, view] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
-  python.registerJsModule("wraft_view", { mount });
+  python.registerJsModule("wraft_view", { mount, mountModule: mountModule.bind(null, view) });
   const shell = python.pyimport("wraft.web._shell.hosts.app_host");
   performance.mark("raft-imports");
   const screens = { showScreen, showError, requestUpdate };

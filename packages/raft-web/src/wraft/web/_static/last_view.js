@@ -269,6 +269,15 @@
     }
   }
 
+  // React ignores a plain assignment to `value`.
+  function type(field, text) {
+    Reflect.set(Object.getPrototypeOf(field), "value", text, field);
+    field.dispatchEvent(new Event("input", { bubbles: true }));
+  }
+
+  let hasProposed;
+  app.addEventListener("raft-proposed", () => (hasProposed = true));
+
   // Types into the running app. Text that cannot stay in a field is offered for copying.
   function enter(typed, { isNew = false } = {}) {
     const initial = new Map(); // the values of the fields before anything was entered
@@ -289,8 +298,7 @@
           if (!field.dispatchEvent(event)) continue;
         } else form = field.form;
         if (!["", text, initial.get(id)].includes(field.value)) rejected.push(field.value);
-        field.value = isPasted(field, text) ? text.replace(/[\r\n]+/g, " ") : text;
-        field.dispatchEvent(new Event("input", { bubbles: true }));
+        type(field, isPasted(field, text) ? text.replace(/[\r\n]+/g, " ") : text);
         // The browser reports a change only if the user has made it.
         const change = () => edited.has(field) && field.dispatchEvent(new Event("change", { bubbles: true }));
         if (!field.form) field.addEventListener("blur", change, { once: true });
@@ -298,7 +306,12 @@
       return form;
     };
     for (const one of [...(isNew ? submittedTo("") : []), ...submittedTo(keyInAddress())]) {
+      hasProposed = false;
       fill(one.texts)?.requestSubmit();
+      // A view in JavaScript may clear its fields only later.
+      for (const [id, field] of hasProposed ? fieldsIn(app) : []) {
+        if (field.value === one.texts[id]) type(field, initial.get(id));
+      }
       one.remove();
     }
     fill(typed);

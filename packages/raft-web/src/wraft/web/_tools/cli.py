@@ -50,9 +50,10 @@ def _say(line: str) -> None:
 
 @web.command()
 @click.argument("folder", metavar="NAME", type=Path)
-def new(folder: Path) -> None:
+@option("--react", "write its view in React and TypeScript instead of Python")
+def new(folder: Path, *, react: bool) -> None:
     """Create a small working app in a new folder, such as my-app."""
-    create_app(folder)
+    create_app(folder, react=react)
     _say(f"created an app in {folder}. Next:\n\n    cd {folder}\n    wraft web dev\n")
 
 
@@ -179,9 +180,17 @@ _PLACES: Final = {
     "test_page.py": "tests/test_page.py",
     "test_state.py": "tests/test_state.py",
 }
+_REACT_PLACES: Final = {
+    **{name: _PLACES[name] for name in ("__init__.py", "state.py", "test_state.py")},
+    **{f"react/{name}": _PLACES[name] for name in ("README.md", "gitignore", "page.py")},
+    **{f"react/{name}": name for name in ("package.json", "package-lock.json", "pyproject.toml")},
+    **{f"react/{name}": name for name in ("tsconfig.json", "vite.config.ts")},
+    **{f"react/{name}": f"view/{name}" for name in ("App.tsx", "main.tsx", "room.d.ts")},
+    "style.css": "view/style.css",
+}
 
 
-def create_app(folder: Path) -> None:
+def create_app(folder: Path, *, react: bool = False) -> None:
     """Create `folder` from `wraft.web._tools.template`, naming the app after the folder.
 
     :raises BuildError: the name is invalid, or the folder already exists
@@ -192,7 +201,7 @@ def create_app(folder: Path) -> None:
         raise BuildError(f"{folder} already exists: choose another name, or remove it")
     module = name.replace("-", "_")
     title = name.replace("-", " ").capitalize()
-    for source, place in _PLACES.items():
+    for source, place in (_REACT_PLACES if react else _PLACES).items():
         text = (resources.files("wraft.web._tools.template") / source).read_text(encoding="utf-8")
         for old, new in (
             ("wraft.web._tools.template", module),

@@ -34,14 +34,15 @@ class App(Generic[T]):
     :param make_state: returns a new, empty state; usually the state's class
     :param view: returns the page's elements for `Room.optimistic_state`, which it must not modify.
         It is called after each handler, and whenever the state, the route or the people change.
-    :param start: called once in each window, before the first view
+        Omit it if `view` in `pyproject.toml` names a JavaScript module.
+    :param start: called once in each window, before the first Python view
     :param missing_items: see `wraft.web.app.PageOptions`
     :param keeps_refused: let the view show refused changes instead of the shell. They stay in
         `Room.changes`, even across reloads, until you call `Room.discard`.
     """
 
     make_state: Callable[[], T]
-    view: Callable[[T, Room[T]], Child]
+    view: Callable[[T, Room[T]], Child] | None = None
     _: KW_ONLY
     start: Callable[[Room[T]], object] | None = None
     missing_items: Callable[[T, T], Iterable[tuple[str, Any]]] | None = None
@@ -148,7 +149,7 @@ class Encoder:
 class _ViewPage:
     """The `Page` of an `App`."""
 
-    _root: Root
+    _draw: Callable[[], None]
 
     def __init__(self, app: App[Any]) -> None:
         self.make_state = app.make_state
@@ -160,15 +161,20 @@ class _ViewPage:
     def mount(self, room: FullRoom[Any], root: JsElement) -> None:
         def view() -> Child:
             room.cancel_refresh()  # After a handler, this also shows what it has proposed.
-            return self._app.view(room.optimistic_state, room)
+            return self._app.view and self._app.view(room.optimistic_state, room)
 
-        self._root = Root(root, view, refresh=room.refresh, report=room.report)
+        if self._app.view is None:
+            from wraft.web._view.javascript import ModuleRoot  # noqa: PLC0415  (it needs the core)
+
+            self._draw = ModuleRoot(root, room).draw
+        else:
+            self._draw = Root(root, view, refresh=room.refresh, report=room.report).draw
         if self._app.start is not None:
             self._app.start(room)
         self.refresh()
 
     def refresh(self) -> None:
-        self._root.draw()
+        self._draw()
 
 
 class Root:

@@ -1,4 +1,4 @@
-"""The steps that import the app: making or checking its release, and drawing its empty view.
+"""The steps that import the app: its release, its empty view and its TypeScript types.
 
 The app's code runs in another process: `python -m wraft.web._tools.builder.inspection`.
 """
@@ -17,6 +17,7 @@ from typing import Final, cast
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import App, read_app
 from wraft.web._tools.builder.releases import Mode, make_release
+from wraft.web._tools.builder.typescript import declarations
 from wraft.web.html import Element, Node
 
 _VOID: Final = frozenset({"area", "br", "col", "hr", "img", "input", "source", "track", "wbr"})
@@ -46,6 +47,20 @@ def empty_view(app: App, say: Say) -> str:
             f"cannot be drawn in advance ({reason})"
         )
     return process.stdout
+
+
+def write_types(app: App) -> None:
+    """Write `room.d.ts` next to the source of the view, if it has one.
+
+    :raises BuildError: the app cannot be imported, or its State cannot be described
+    """
+    if app.view_source is None:
+        return
+    if (process := _run("types", app)).returncode:
+        raise BuildError(f"The types of {app.name} cannot be made. {process.stderr.strip()}")
+    file = app.view_source.with_name("room.d.ts")
+    if not file.is_file() or file.read_text(encoding="utf-8") != process.stdout:
+        file.write_text(process.stdout, encoding="utf-8")
 
 
 def _run(step: str, app: App) -> subprocess.CompletedProcess[str]:
@@ -89,6 +104,8 @@ def _main(step: str, folder: str) -> None:
     try:
         if step == "draw":
             output.write(_draw(app))
+        elif step == "types":
+            output.write(declarations(type(pkgutil.resolve_name(app.entry)().make_state())))
         else:
             make_release(app, partial(print, file=output), cast("Mode", step))
     except BuildError as error:

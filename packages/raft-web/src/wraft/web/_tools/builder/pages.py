@@ -28,6 +28,7 @@ PARTS = (
     "member.css",
     "python.mjs",
     "requirements.mjs",
+    "room.mjs",
     "shell.css",
     "snapshot_worker.mjs",
     "ticker.js",

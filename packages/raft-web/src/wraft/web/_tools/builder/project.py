@@ -45,6 +45,10 @@ class App(msgspec.Struct, frozen=True):
     """Other origins from which the page may load scripts, styles, fonts and pictures."""
     state: str = ""
     """Its name in the entry point group `wraft.states`, if the package has one."""
+    view: Path | None = None
+    """The JavaScript module that draws the app. Its whole folder is published."""
+    view_source: Path | None = None
+    """The module from which the npm scripts "build" and "dev" make `view`."""
 
 
 class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -59,6 +63,8 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     kind: str = str(Kind.KEPT)
     noun: str = "document"
     trusted_origins: tuple[_Origin, ...] = ()
+    view: str = ""
+    view_source: str = ""
 
 
 def read_app(folder: Path) -> App:
@@ -94,6 +100,12 @@ def read_app(folder: Path) -> App:
         if (value := getattr(table, setting)) not in set(choices):
             allowed = " or ".join(f'"{one}"' for one in choices)
             raise BuildError(f"{folder}/pyproject.toml: {setting} must be {allowed}, not {value!r}")
+    published = (folder / Path(table.view).parent).resolve()
+    if (table.view or table.view_source) and folder.resolve().is_relative_to(published):
+        raise BuildError(
+            f"{folder}/pyproject.toml: the whole folder of `view` is published, so it needs its "
+            'own, as in view = "view/main.js"'
+        )
     states = project.get("entry-points", {}).get("wraft.states", {})
     return App(
         folder=folder,
@@ -110,6 +122,8 @@ def read_app(folder: Path) -> App:
         noun=table.noun,
         trusted_origins=table.trusted_origins,
         state=next(iter(states), ""),
+        view=folder / table.view if table.view else None,
+        view_source=_find_file(folder, "view", table.view_source) if table.view_source else None,
     )
 
 

@@ -95,11 +95,13 @@ def npm_package(name: str, root: Path, cache: Path, say: Say) -> Path:
 
     :raises BuildError: npm is missing, or cannot install it
     """
+    lock = (_NPM_PROJECT / "package-lock.json").read_bytes()
+    pinned = json.loads(lock)["packages"][f"node_modules/{name}"]["version"]
     for folder in (root, *root.parents):
         found = folder / "node_modules" / name
-        if (found / _MUST_HAVE[name]).is_file():
+        # A view in JavaScript may use another version of Preact than the shell.
+        if (found / _MUST_HAVE[name]).is_file() and (name != "preact" or _version(found) == pinned):
             return found
-    lock = (_NPM_PROJECT / "package-lock.json").read_bytes()
     place = cache / f"npm-{hashlib.sha256(lock).hexdigest()[:16]}"
     if not place.is_dir():
         say("downloading Pyodide, the Python for browsers, and other packages with npm")
@@ -108,6 +110,10 @@ def npm_package(name: str, root: Path, cache: Path, say: Say) -> Path:
             npm_install(project)
             project.rename(place)
     return place / "node_modules" / name
+
+
+def _version(package: Path) -> object:
+    return json.loads((package / "package.json").read_bytes())["version"]
 
 
 def npm_install(folder: Path) -> None:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 from packaging.utils import canonicalize_name as canonical
 from packaging.utils import parse_wheel_filename
 
@@ -48,6 +49,7 @@ from wraft.web._tools.builder.project import (
     sources,
 )
 from wraft.web._tools.builder.pyodide import Pyodide, npm_package, open_pyodide
+from wraft.web._tools.builder.views import build_view, view_files
 from wraft.web._tools.builder.wheels import LOCK, Wheelhouse
 
 _PRELOADED: Final = "wraft.web._shell.preloaded"
@@ -86,6 +88,8 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     is_local: bool = False
     """Optimize for a fast network: include the memory snapshot, and skip brotli and empty views."""
     no_brotli: bool = False
+    view_server: str = ""
+    """The origin of a development server from which pages load `App.view_source`."""
 
 
 class PythonFiles(NamedTuple):
@@ -93,6 +97,28 @@ class PythonFiles(NamedTuple):
 
     configs: list[dict[str, Any]]  # for each app: what `_static/python.mjs` needs
     left_out: list[str]  # pages fetch them only if they need them
+
+
+class _View(NamedTuple):
+    """What a page needs to draw its app, apart from Python."""
+
+    empty: str = ""  # the HTML of an empty state
+    files: Mapping[str, bytes] = {}  # a JavaScript module and its folder, by path in the site
+    url: str = ""  # of that module
+    origins: tuple[str, ...] = ()  # other than the page's
+
+
+def _make_view(app: App, options: Options, say: Say) -> _View:
+    if app.view is None:
+        return _View("" if options.is_local else empty_view(app, say))
+    if app.view_source is not None and (server := options.view_server):
+        source = app.view_source.relative_to(app.folder).as_posix()
+        return _View(url=f"{server}/{source}", origins=(server,))
+    if app.view_source is not None:
+        build_view(app, say)
+    files = view_files(app)
+    folder = f"static/{digest(*map(str.encode, files), *files.values())}/"
+    return _View("", {folder + name: files[name] for name in files}, f"../{folder}{app.view.name}")
 
 
 def build(options: Options, say: Say) -> list[str]:
@@ -114,7 +140,7 @@ def build(options: Options, say: Say) -> list[str]:
     for app in apps if options.is_release else ():
         check_history(app, options.out, say)
         release_app(app, say, "check")
-    views = {app.name: "" if options.is_local else empty_view(app, say) for app in apps}
+    views = {app.name: _make_view(app, options, say) for app in apps}
     cache = default_cache(root).resolve()
     with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
@@ -254,20 +280,25 @@ def _write_pages(
     out: SiteFolder,
     apps: Sequence[App],
     python: PythonFiles,
-    views: Mapping[str, str],
+    views: Mapping[str, _View],
     *,
     mqtt: str,
     static: str,
 ) -> list[str]:
     """Write the pages and the service worker; return the files that it keeps.
 
-    :param views: the empty views, by the names of the apps
+    :param views: by the names of the apps
     """
-    names = ("keep_site", "python", "requirements", "view", "preact")
+    names = ("keep_site", "python", "requirements", "room", "view", "preact")
     modules = [f"{static}{name}.mjs" for name in names]
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
     for app, files in zip(apps, python.configs, strict=True):
+        view = views[app.name]
+        for name, content in view.files.items():
+            out.write(name, content)
+        styles = [_write_file(out, app, style) for style in app.styles]
+        styles += [name for name in view.files if name.endswith(".css")]
         config = {
             "name": app.name,
             "entry": app.entry,
@@ -277,16 +308,17 @@ def _write_pages(
             "durability": app.durability,
             "kind": app.kind,
             "python": files,
+            "view": view.url,
         }
         pages[f"{app.name}/"] = app_page(
-            app,
+            replace(app, trusted_origins=app.trusted_origins + view.origins),
             f"../{static}",
             config,
             imports=imports,
-            styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
+            styles=[f"../{style}" for style in styles],
             scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
             preloads=[f"../{name}" for name in (*modules, f"{files['pyodide']}pyodide.mjs")],
-            empty_view=views[app.name],
+            empty_view=view.empty,
         )
     pages["check/"] = check_page(f"../{static}", imports)
     pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}

@@ -11,11 +11,13 @@ import gzip
 import hashlib
 import html
 import json
+import os
 import re
 import signal
+import socket
 import webbrowser
 from collections.abc import AsyncGenerator, Callable
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 from http import HTTPStatus
 from importlib import resources
@@ -29,6 +31,7 @@ from websockets.http11 import Request
 from wraft.introducer import Server, serve
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files
+from wraft.web._tools.builder.inspection import write_types
 from wraft.web._tools.builder.project import (
     App,
     default_cache,
@@ -39,6 +42,7 @@ from wraft.web._tools.builder.project import (
 )
 from wraft.web._tools.builder.serve import Site, free_port, response_head
 from wraft.web._tools.builder.site import Options, build
+from wraft.web._tools.builder.views import npm_script, view_files
 
 SCAN_INTERVAL: Final = 0.15  # seconds
 _EVENT_INTERVAL: Final = 0.05  # seconds
@@ -82,11 +86,13 @@ class DevSite:
         self.files: dict[str, bytes] = {}
         """By path. A server must send these instead of the files in `folder`."""
         self.revision = Revision()
-        self._path = app.resolve()
+        self.path = app.resolve()
         self._say = say
-        self._cache = default_cache(find_root(self._path, Path.cwd()))
+        self._cache = default_cache(find_root(self.path, Path.cwd()))
         self._seen: dict[Path, tuple[int, int]] = {}
         self._project = b""
+        self.view_server = ""
+        """The origin of the view's own development server, if it has one."""
         self.app: App
         self.folder: Path
 
@@ -95,13 +101,16 @@ class DevSite:
 
         :raises BuildError: it cannot be built
         """
-        self._seen = self._scan()
         with suppress(FileNotFoundError):  # `read_app` explains it
-            self._project = (self._path / "pyproject.toml").read_bytes()
-        self.app = read_app(self._path)
-        digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
+            self._project = (self.path / "pyproject.toml").read_bytes()
+        self.app = read_app(self.path)
+        self._seen = self._scan()
+        digest = hashlib.sha256(str(self.path).encode()).hexdigest()[:8]
         self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
-        build(Options(apps=(str(self._path),), out=self.folder, is_local=True), self._say)
+        options = Options(
+            apps=(str(self.path),), out=self.folder, is_local=True, view_server=self.view_server
+        )
+        build(options, self._say)
         self._update()
 
     def refresh(self) -> bool:
@@ -113,7 +122,7 @@ class DevSite:
         if seen == self._seen:
             return False
         self._seen = seen
-        if (self._path / "pyproject.toml").read_bytes() != self._project:
+        if (self.path / "pyproject.toml").read_bytes() != self._project:
             self.build()
         else:
             self._update()
@@ -121,7 +130,8 @@ class DevSite:
 
     def _scan(self) -> dict[Path, tuple[int, int]]:
         found = {}
-        for path in files_of(self._path):
+        view = None if self.view_server else self.app.view
+        for path in (*files_of(self.path), *(view.parent.rglob("*") if view else ())):
             try:
                 status = path.stat()
             except FileNotFoundError:
@@ -131,13 +141,18 @@ class DevSite:
 
     def _update(self) -> None:
         """Serve the sources as they are now, unless they have a syntax error."""
-        public = sorted(self._seen.keys() - ignored_by_git(self._path))
+        public = sorted(self._seen.keys() - ignored_by_git(self.path))
         sources = {path: path.read_bytes() for path in public if path.is_file()}
         error = self._find_syntax_error(sources)
         if error is not None:
             self.revision = msgspec.structs.replace(self.revision, error=error)
             return
         page = (self.folder / self.app.name / "index.html").read_text(encoding="utf-8")
+        write_types(self.app)
+        view = {} if self.view_server else view_files(self.app)
+        self.files |= {f"/dev/view/{name}": content for name, content in view.items()}
+        if built := re.search(r'"view": "\.\./(static/\w+/)', page):
+            page = page.replace(built[1], "dev/view/")
         packages = self._packages(page, sources)
         self.files["/dev/app.bin"] = packages
         styles = [path.read_bytes() for path in self.app.styles]
@@ -145,7 +160,7 @@ class DevSite:
         names = [path.name for path in (*self.app.styles, *self.app.scripts)]
         for name, content in zip(names, [*styles, *scripts], strict=True):
             self.files[f"/dev/{self.app.name}-{name}"] = content
-        digest = _digest(packages, page.encode(), *scripts)
+        digest = _digest(packages, page.encode(), *scripts, *view.values())
         self._write_pages(page, digest)
         self.revision = Revision(page=digest, styles=_digest(*styles))  # last: pages then reload
 
@@ -153,7 +168,7 @@ class DevSite:
         for path, source in sources.items():
             if path.suffix != ".py":
                 continue
-            place = path.relative_to(self._path).as_posix()
+            place = path.relative_to(self.path).as_posix()
             try:
                 compile(source, place, "exec", dont_inherit=True)
             except SyntaxError as error:
@@ -170,7 +185,7 @@ class DevSite:
         built = _ARCHIVE.search(page)
         assert built is not None  # noqa: S101  (the builder has just written it)
         files = split_files(gzip.decompress((self.folder / built[0]).read_bytes()))
-        folder = self._path / "src"
+        folder = self.path / "src"
         own = {
             path.relative_to(folder).as_posix(): content
             for path, content in sources.items()
@@ -193,7 +208,7 @@ class DevSite:
         page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)
         page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
         page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
-        modules = sorted({path.name for path in (self._path / "src").iterdir()})
+        modules = sorted({path.name for path in (self.path / "src").iterdir()})
         script = (
             f'<script src="../dev/reload.js" data-page="{digest}" '
             f'data-modules="{html.escape(" ".join(modules))}"></script>'
@@ -255,14 +270,16 @@ async def serve_app(
     :raises BuildError: its site cannot be built, or it cannot listen
     """
     site = DevSite(app, say)
-    site.build()
-    stop = asyncio.Event()
-    loop = asyncio.get_running_loop()
-    for number in (signal.SIGINT, signal.SIGTERM):
-        with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises KeyboardInterrupt
-            loop.add_signal_handler(number, stop.set)
-    port = free_port() if port is None else port
     async with AsyncExitStack() as stack:
+        if (project := read_app(site.path)).view_source is not None:
+            site.view_server = await stack.enter_async_context(_serve_view(project, say))
+        site.build()
+        stop = asyncio.Event()
+        loop = asyncio.get_running_loop()
+        for number in (signal.SIGINT, signal.SIGTERM):
+            with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises an exception
+                loop.add_signal_handler(number, stop.set)
+        port = free_port() if port is None else port
         try:
             server = serve(port=port, site=partial(_answer, site), is_local=True)
             await stack.enter_async_context(server)
@@ -276,6 +293,31 @@ async def serve_app(
             await _update(site, say)
             with suppress(asyncio.TimeoutError):
                 await asyncio.wait_for(stop.wait(), SCAN_INTERVAL)
+
+
+@asynccontextmanager
+async def _serve_view(app: App, say: Callable[[str], None]) -> AsyncGenerator[str, None]:
+    """Run the npm script "dev", which must listen on `PORT`, and yield its origin."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        host, port = probe.getsockname()
+    process = await asyncio.create_subprocess_exec(
+        *npm_script(app, "dev", say),
+        cwd=app.folder,
+        env={**os.environ, "PORT": str(port)},
+        stdin=asyncio.subprocess.PIPE,  # Vite exits when this is closed, even if we are killed.
+    )
+    try:
+        while process.returncode is None:
+            with suppress(OSError), socket.create_connection((host, port)):
+                break
+            await asyncio.sleep(SCAN_INTERVAL)
+        else:
+            raise BuildError(f"`npm run dev` has exited instead of listening on {host}:$PORT")
+        yield f"http://{host}:{port}"
+    finally:
+        with suppress(ProcessLookupError):
+            process.terminate()
+        await process.communicate(b"")
 
 
 async def _update(site: DevSite, say: Callable[[str], None]) -> None:

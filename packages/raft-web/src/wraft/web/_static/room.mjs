@@ -1,0 +1,166 @@
+// The room of a view that is a JavaScript module. `python` is a ModuleRoot (_view/javascript.py).
+
+// An object would list keys such as "12" first and in numeric order, so they are parsed as "~12".
+const NUMERIC_KEY = /[{,]"(?=~*\d+":)/g;
+const mark = (key) => (typeof key === "string" && /^~*\d+$/.test(key) ? `~${key}` : key);
+const unmark = (key) => (/^~+\d+$/.test(key) ? key.slice(1) : key);
+const isObject = (value) => typeof value === "object" && value !== null;
+
+function decode(text, old) {
+  const message = JSON.parse(text.replace(NUMERIC_KEY, "$&~"));
+  for (const [path, number] of message[1]) {
+    const key = mark(path.pop());
+    const parent = path.reduce((value, step) => value[mark(step)], message);
+    parent[key] = /\d/.test(number) ? BigInt(number) : Number(number);
+  }
+  return share(old, message[0]);
+}
+
+// Returns `fresh`, frozen and with the unchanged parts of `old`, which memoized components skip.
+function share(old, fresh) {
+  if (!isObject(fresh)) return fresh;
+  if (Array.isArray(fresh)) {
+    const before = Array.isArray(old) ? old : [];
+    const byId = new Map(before.map((item, index) => [item?.id ?? index, item]));
+    const items = fresh.map((item, index) => share(byId.get(item?.id ?? index), item));
+    const isSame = old === before && items.length === old.length;
+    return isSame && items.every((item, i) => Object.is(item, old[i])) ? old : Object.freeze(items);
+  }
+  const before = isObject(old) && !Array.isArray(old) ? old : {};
+  const oldKeys = Object.keys(before);
+  const entries = Object.keys(fresh).map((marked) => {
+    const key = unmark(marked);
+    return [key, share(Object.hasOwn(before, key) ? before[key] : undefined, fresh[marked])];
+  });
+  const isKept = ([key, value], i) => key === oldKeys[i] && Object.is(value, before[key]);
+  if (old === before && entries.length === oldKeys.length && entries.every(isKept)) return old;
+  const object = Object.freeze(Object.fromEntries(entries));
+  const keys = entries.map(([key]) => key);
+  const isInOrder = Object.keys(object).every((key, i) => key === keys[i]);
+  return isInOrder ? object : new Proxy(object, { ownKeys: () => keys });
+}
+
+// Mounts the module's default export, and returns the function that publishes a new snapshot.
+export function mountModule(module, element, python) {
+  const listeners = new Set();
+  const shown = new WeakSet(); // errors that the shell has shown to the user
+  let data, me, snapshot, isBatching;
+
+  function report(error) {
+    if (!error || shown.has(error)) return;
+    if (isObject(error)) shown.add(error);
+    python.report(String(error.message ?? error).trim().split("\n").pop());
+  }
+
+  function attempt(action) {
+    try {
+      action();
+    } catch (error) {
+      console.error(error);
+      report(error);
+    }
+  }
+
+  function shownError(name, message) {
+    const error = Object.assign(new Error(message), { name });
+    shown.add(error);
+    return error;
+  }
+
+  function promise(start) {
+    let settle;
+    const result = new Promise((resolve, reject) => {
+      settle = (value, ...error) => (value ? resolve(decode(value)) : reject(shownError(...error)));
+    });
+    result.catch(() => {}); // Awaiting it is optional, because the shell shows a refusal.
+    start((...outcome) => {
+      snapshot = undefined; // Code that awaits a command sees its effect.
+      settle(...outcome);
+    });
+    return result;
+  }
+
+  const call = (name, ...args) => decode(python.call(name, args));
+
+  function get() {
+    if (snapshot) return snapshot;
+    data = decode(python.snapshot(), data);
+    snapshot = {
+      ...data,
+      nameOf: (person, fallback = "") => call("name_of", person, fallback),
+      secondsUntil: (when) => call("seconds_until", when),
+    };
+    // Reading it makes the shell ask who the user is.
+    Object.defineProperty(snapshot, "me", { get: () => (me = decode(python.me(), me)) });
+    queueMicrotask(notify); // `snapshot` has cancelled the shell's refresh.
+    return Object.freeze(snapshot);
+  }
+
+  let notified;
+  function notify() {
+    if (notified === get()) return;
+    notified = snapshot;
+    for (const listener of [...listeners]) attempt(listener);
+  }
+
+  function publish() {
+    snapshot = undefined;
+    attempt(notify);
+  }
+
+  const propose = (name, args = {}) =>
+    promise((settle) => {
+      if (args?.constructor !== Object) {
+        throw new TypeError(`room.do.${name} takes one object, with a property for each argument`);
+      }
+      const problem = python.propose(name, args, settle);
+      if (problem === "") throw shownError("NotSaved", "This change was not saved.");
+      if (problem) throw new TypeError(problem);
+      element.dispatchEvent(new Event("raft-proposed", { bubbles: true })); // for last_view.js
+      snapshot = undefined;
+      if (isBatching) return;
+      // A controlled input needs the change within its event, but a loop must not draw each one.
+      isBatching = true;
+      publish();
+      queueMicrotask(() => {
+        isBatching = false;
+        attempt(notify);
+      });
+    });
+
+  const commands = {};
+  const command = (_, name) =>
+    typeof name === "string" && name !== "then"
+      ? (commands[`do ${name}`] ??= (args) => propose(name, args))
+      : undefined;
+  const room = Object.freeze({
+    get,
+    subscribe(listener) {
+      const own = () => listener();
+      listeners.add(own);
+      return () => void listeners.delete(own);
+    },
+    do: new Proxy({}, { get: command }),
+    discard: (change) => python.discard(change.id),
+    link: (route) => call("link", route),
+    navigate: (route) => void call("navigate", route),
+    setTitle: (title) => void call("set_title", title),
+    setActivity: (activity) => void call("set_activity", activity),
+    askName: () => promise((settle) => python.call("ask_name", [], settle)),
+    confirm: (question, yes = "OK") =>
+      promise((settle) => python.call("confirm", [question, yes], settle)),
+  });
+
+  addEventListener("error", ({ error }) => report(error));
+  addEventListener("unhandledrejection", ({ reason }) => report(reason));
+  element.replaceChildren(); // the nodes of last_view.js
+  attempt(() => {
+    if (module instanceof Error) throw module;
+    if (typeof module?.default === "function") return module.default(room, element);
+    throw new Error(
+      "the app has no view. Pass one to App, or set `view` in [tool.wraft] to a module whose " +
+        "default export takes (room, element)",
+    );
+  });
+  return publish;
+}

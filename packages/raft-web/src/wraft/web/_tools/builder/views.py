@@ -1,0 +1,47 @@
+"""Builds a view that is a JavaScript module, with the app's own npm scripts."""
+
+import shutil
+import subprocess
+
+from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder.inspection import write_types
+from wraft.web._tools.builder.project import App, is_hidden
+from wraft.web._tools.builder.pyodide import npm_install
+
+
+def npm_script(app: App, name: str, say: Say) -> list[str]:
+    """Update the types and install missing packages; return the command that runs the script.
+
+    :raises BuildError: either step fails
+    """
+    write_types(app)
+    if not (app.folder / "node_modules").exists():
+        say("installing the view's packages with npm")
+        npm_install(app.folder)
+    return [shutil.which("npm") or "npm", "run", "--silent", name]
+
+
+def build_view(app: App, say: Say) -> None:
+    """Run the script "build". It runs every time, so neither types nor bundle can be stale."""
+    command = npm_script(app, "build", say)
+    done = subprocess.run(command, cwd=app.folder, capture_output=True, text=True, check=False)  # noqa: S603
+    if done.returncode:
+        raise BuildError(f"`npm run build` failed in {app.folder}:\n{done.stdout}{done.stderr}")
+
+
+def view_files(app: App) -> dict[str, bytes]:
+    """Return the files in the view's folder, by relative path.
+
+    :raises BuildError: the view does not exist
+    """
+    if app.view is None:
+        return {}
+    if not app.view.is_file():
+        raise BuildError(
+            f"The view {app.view} does not exist. Build it first, or set view_source so that "
+            "`wraft web build` runs `npm run build`"
+        )
+    folder = app.view.parent
+    paths = {path.relative_to(folder).as_posix(): path for path in sorted(folder.rglob("*"))}
+    public = (name for name, path in paths.items() if path.is_file() and not is_hidden(name))
+    return {name: paths[name].read_bytes() for name in public}

@@ -1,0 +1,72 @@
+// Generated from Items by `wraft web dev` and `build`. Do not edit it.
+
+export type State = Items;
+
+export interface Item {
+  readonly text: string;
+}
+
+export interface Items {
+  readonly items: { readonly [key: string]: Item };
+}
+
+export interface Commands {
+  /** Append an item. `NEW_ID` gives it a unique id, even while its sender is offline. */
+  add(args: { text: string; id?: string }): Promise<null>;
+  /** Remove an item, unless somebody else already has. */
+  remove(args: { id: string }): Promise<null>;
+}
+
+/** Somebody who has the page open. */
+export interface Person {
+  /** `context.sender` of their commands, the same on all of their devices. */
+  readonly id: string;
+  readonly name: string;
+  /** Whether they chose `name`. */
+  readonly hasName: boolean;
+  readonly colour: string;
+  /** What their window last passed to `setActivity`. */
+  readonly activity: string;
+}
+
+/** A pending command of this window. With `keeps_refused`, `error` says why it was refused. */
+export type Change = {
+  [Name in keyof Commands]: {
+    readonly id: number;
+    readonly command: Name;
+    readonly args: Required<NonNullable<Parameters<Commands[Name]>[0]>>;
+    readonly error: string | null;
+  };
+}[keyof Commands];
+
+/** What a view shows. Values that have not changed keep their identity. */
+export interface Snapshot {
+  /** The state, with this window's pending changes applied. */
+  readonly state: State;
+  readonly changes: readonly Change[];
+  readonly me: Person;
+  /** The other people who are here. */
+  readonly people: readonly Person[];
+  readonly route: string;
+  /** False with a view-only link. */
+  readonly canWrite: boolean;
+  readonly isOwner: boolean;
+  nameOf(person: string, fallback?: string): string;
+  /** Counts down to a `context.now` time, with a new snapshot each second. */
+  secondsUntil(when: number): number;
+}
+
+export interface Room {
+  get(): Snapshot;
+  subscribe(listener: () => void): () => void;
+  /** Proposes a command. If that is refused, the promise rejects with an error named "Refused". */
+  readonly do: Commands;
+  discard(change: Change): void;
+  /** Returns the `href` of a route. */
+  link(route: string): string;
+  navigate(route: string): void;
+  setTitle(title: string): void;
+  setActivity(activity: string): void;
+  askName(): Promise<boolean>;
+  confirm(question: string, yes?: string): Promise<boolean>;
+}
