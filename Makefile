@@ -233,6 +233,10 @@ bench-startup: python npm browser ## measure page startup time, compared with ba
 bench-list: python npm browser ## compare opening and editing lists of 5,000 and 10 items; BENCH="--help"
 	@$(BIN)/python -m benchmarks.long_list $(BENCH)
 
+.PHONY: bench-views
+bench-views: python npm browser ## compare a change in a long list in React and in a Python view
+	@$(BIN)/python -m benchmarks.views $(BENCH)
+
 .PHONY: bench-idle
 bench-idle: python npm browser ## measure the resource usage of idle windows; BENCH="--seconds 60"
 	@$(BIN)/python -m benchmarks.idle $(BENCH)

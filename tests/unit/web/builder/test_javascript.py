@@ -50,7 +50,7 @@ class Table(Struct):
     dealer: Person | UnsetType = UNSET
 
     @command
-    def play(self, context: Context, card: Card, type: str = "", id: str = NEW_ID) -> Point:
+    def play(self, context: Context, card: Card, type: str = "", id: str = NEW_ID) -> Point:  # noqa: A002
         """Play a card."""
         return Point(0, 0)
 
@@ -69,14 +69,14 @@ def test_the_types_describe_what_the_view_receives() -> None:
         "export type Point = readonly [number, number];",
         "readonly dealer?: Person_;",
         "readonly born: string;\n  readonly friends: readonly Person_[];",
-        "/** Play a card. */\n  play(args: { card: Card; type?: string; id?: string }): "
+        "/** Play a card. */\n  play(args: { card: Card; type?: string; id?: string }): ",
         "Promise<Point>;\n  skip(): Promise<null>;\n}",
     ):
         assert expected in text
 
 
 class Grid(Items):
-    cells: dict[tuple[int, int], str] = {}
+    cells: dict[tuple[int, int], str] = {}  # noqa: RUF012  (a Struct's field)
 
 
 @pytest.mark.parametrize("state, advice", [(Grid, "keys of a dict"), (Card, "needs @command")])

@@ -115,7 +115,10 @@ class ModuleRoot:
     def call(self, name: str, arguments: Any, settle: Callable[..., None] | None = None) -> str:
         """Call a method of the room. If it is asynchronous, `settle` gets the outcome."""
         result = getattr(self._room, name)(*self._plain(arguments.to_py()))
-        return encode(result if settle is None else self._await(result, settle))
+        if settle is None:
+            return encode(result)
+        self._await(result, settle)
+        return ""
 
     def discard(self, number: int) -> None:
         for change in [change for change, one in self._changes.items() if one == number]:
