@@ -47,6 +47,7 @@ def elements(node: Any) -> list[h.Element]:
 
 
 def rows(page: Page) -> list[h.Element]:
+    assert app.view is not None
     shown = elements(h.div(app.view(page.room.optimistic_state, page.room)))
     return [one for one in shown if one.tag == "li" and one.key]
 
