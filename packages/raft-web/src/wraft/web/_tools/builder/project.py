@@ -48,7 +48,7 @@ class App(msgspec.Struct, frozen=True):
     view: Path | None = None
     """The JavaScript module that draws the app. Its whole folder is published."""
     view_source: Path | None = None
-    """The module from which the npm scripts "build" and "dev" make `view`."""
+    """The module from which Vite makes `view`."""
 
 
 class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -1,4 +1,4 @@
-"""Builds a view that is a JavaScript module, with the app's own npm scripts."""
+"""Builds a view that is a JavaScript module."""
 
 import shutil
 import subprocess
@@ -9,8 +9,8 @@ from wraft.web._tools.builder.project import App, is_hidden
 from wraft.web._tools.builder.pyodide import npm_install
 
 
-def npm_script(app: App, name: str, say: Say) -> list[str]:
-    """Update the types and install missing packages; return the command that runs the script.
+def prepare_view(app: App, say: Say) -> None:
+    """Update the types, and install the npm packages if there are none.
 
     :raises BuildError: either step fails
     """
@@ -18,12 +18,12 @@ def npm_script(app: App, name: str, say: Say) -> list[str]:
     if not (app.folder / "node_modules").exists():
         say("installing the view's packages with npm")
         npm_install(app.folder)
-    return [shutil.which("npm") or "npm", "run", "--silent", name]
 
 
 def build_view(app: App, say: Say) -> None:
     """Run the script "build". It runs every time, so neither types nor bundle can be stale."""
-    command = npm_script(app, "build", say)
+    prepare_view(app, say)
+    command = [shutil.which("npm") or "npm", "run", "--silent", "build"]
     done = subprocess.run(command, cwd=app.folder, capture_output=True, text=True, check=False)  # noqa: S603
     if done.returncode:
         raise BuildError(f"`npm run build` failed in {app.folder}:\n{done.stdout}{done.stderr}")

@@ -42,7 +42,7 @@ from wraft.web._tools.builder.project import (
 )
 from wraft.web._tools.builder.serve import Site, free_port, response_head
 from wraft.web._tools.builder.site import Options, build
-from wraft.web._tools.builder.views import npm_script, view_files
+from wraft.web._tools.builder.views import prepare_view, view_files
 
 SCAN_INTERVAL: Final = 0.15  # seconds
 _EVENT_INTERVAL: Final = 0.05  # seconds
@@ -297,14 +297,15 @@ async def serve_app(
 
 @asynccontextmanager
 async def _serve_view(app: App, say: Callable[[str], None]) -> AsyncGenerator[str, None]:
-    """Run the npm script "dev", which must listen on `PORT`, and yield its origin."""
+    """Run the app's Vite, and yield its origin. Through npm, no signal would reach it."""
+    prepare_view(app, say)
     with socket.create_server(("127.0.0.1", 0)) as probe:
         host, port = probe.getsockname()
     process = await asyncio.create_subprocess_exec(
-        *npm_script(app, "dev", say),
+        *("node", "node_modules/vite/bin/vite.js", f"--host={host}", f"--port={port}"),
         cwd=app.folder,
-        env={**os.environ, "PORT": str(port)},
-        stdin=asyncio.subprocess.PIPE,  # Vite exits when this is closed, even if we are killed.
+        env={**os.environ, "VIEW_ORIGIN": f"http://{host}:{port}"},
+        stdin=asyncio.subprocess.DEVNULL,
     )
     try:
         while process.returncode is None:
@@ -312,12 +313,12 @@ async def _serve_view(app: App, say: Callable[[str], None]) -> AsyncGenerator[st
                 break
             await asyncio.sleep(SCAN_INTERVAL)
         else:
-            raise BuildError(f"`npm run dev` has exited instead of listening on {host}:$PORT")
+            raise BuildError("Vite did not start. It needs Node.js 20.19 or newer, and `npm ci`")
         yield f"http://{host}:{port}"
     finally:
         with suppress(ProcessLookupError):
             process.terminate()
-        await process.communicate(b"")
+        await process.wait()
 
 
 async def _update(site: DevSite, say: Callable[[str], None]) -> None:
