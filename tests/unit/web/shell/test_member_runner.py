@@ -208,12 +208,26 @@ async def test_only_a_change_by_the_user_counts_as_using_a_list(devices: Devices
     await stranger.app.member.propose(Add(1))
     visitor.page.window.document.title = "Buy milk"
     for is_touched in False, True:
-        visitor.page.window.navigator.userActivation = SimpleNamespace(hasBeenActive=is_touched)
+        activation = SimpleNamespace(hasBeenActive=is_touched, isActive=False)
+        visitor.page.window.navigator.userActivation = activation
         await visitor.app.member.propose(Add(1))
         await devices.reload(visitor)
         bookmark = last_bookmark(visitor.area, "counter")
         assert bookmark is not None
         assert (bool(bookmark.used), bookmark.is_chosen) == (is_touched, False)
+
+
+async def test_a_tap_in_the_previous_page_does_not_count_as_using_a_list(devices: Devices) -> None:
+    """Chromium keeps `hasBeenActive` when an opener sends the window to another link."""
+    stranger, visitor = await devices.add(bootstrap=True), await devices.add()
+    await stranger.app.member.propose(Add(1))
+    window = visitor.page.window
+    window.wasActiveAtStart = True
+    for is_touched in False, True:
+        window.navigator.userActivation = SimpleNamespace(hasBeenActive=True, isActive=is_touched)
+        await visitor.app.member.propose(Add(1))
+        bookmark = last_bookmark(visitor.area, "counter")
+        assert bool(bookmark and bookmark.used) == is_touched
 
 
 async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:

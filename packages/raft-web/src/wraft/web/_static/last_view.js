@@ -19,6 +19,9 @@
   const part = (name) => document.querySelector(`[data-part="${name}"]`);
   const { name, noun } = JSON.parse(document.getElementById("raft-config").textContent);
 
+  // For `was_touched` (ui/document.py), which starts too late to tell this from early typing.
+  window.wasActiveAtStart = navigator.userActivation?.hasBeenActive;
+
   // Returns the key in the address, or "" if it opens what was used last, or else undefined.
   function keyInAddress({ hash, search } = location) {
     const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(hash);

@@ -114,6 +114,7 @@ class MemberRoom(BaseRoom):
         self._keeps_refused = keeps_refused
         self._optimistic = OptimisticState()
         self._borrowed_copy: Any = None
+        self._is_used = False
         self._refusal: str | None = None
         """The message about the last refused change, or ""; None before the first change."""
         self.do: Any = Commands(type(node.state), self.propose)
@@ -223,11 +224,12 @@ class MemberRoom(BaseRoom):
     def _on_propose(self) -> None:
         if self._refusal is None:  # Now there is something to keep, so the browser may ask.
             self._document.request_persistence()
-            if self._document.was_touched():  # An app may propose because of what a list contains.
-                self._store.note_use()
         elif self._refusal:
             self._document.messages.dismiss(self._refusal)  # The user has read it.
         self._refusal = ""
+        if not self._is_used and self._document.was_touched():  # An app may propose by itself.
+            self._is_used = True
+            self._store.note_use()
 
     def _on_failure(self, error: RaftError) -> None:
         self.refresh()

@@ -64,6 +64,7 @@ class Document:
         self.update: Update = "manual" if screens is None else "checking"
         self.app: Page | None = None
         """The app, while it is shown."""
+        self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
         self._title = self.title
@@ -205,6 +206,8 @@ class Document:
     def was_touched(self) -> bool:
         """Whether the user has clicked or typed in this page. True if the browser does not say."""
         activation = getattr(self.window.navigator, "userActivation", None)
+        if activation and getattr(self.window, "wasActiveAtStart", self._was_active):
+            return bool(activation.isActive)  # Chromium carries the other over from the last page.
         return not activation or bool(activation.hasBeenActive)
 
     def has_webrtc(self) -> bool:
