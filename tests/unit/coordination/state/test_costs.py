@@ -21,8 +21,10 @@ from wraft.coordination import Delete, Put
 from wraft.coordination._client.connection import NodeConnection
 from wraft.coordination._state.commands import (
     Acquire,
+    Add,
     DeletePrefix,
     Finish,
+    Holds,
     Push,
     Release,
     Revoke,
@@ -117,6 +119,50 @@ async def test_a_write_costs_nothing_for_the_watches_of_other_keys() -> None:
         assert [event.key for event in (await watches[3]).events] == ["10/3/key"]
         assert sum(watch.cancel() for watch in watches) == len(watches) - 1
         await asyncio.wait(watches)
+
+
+async def test_watches_of_many_lengths_do_not_multiply_the_cost_of_a_write() -> None:
+    """This work is outside of every token's time limit, so it could cause an election."""
+
+    async def cost(count: int) -> int:
+        async with member() as node:
+            queries = [GetChanges("r" * length, 0) for length in range(1, count)]
+            waits = map(NodeConnection(node).wait, [GetChanges("7", 0), *queries])
+            watch, *idle = map(asyncio.create_task, waits)
+            await asyncio.sleep(0)
+            write = Transaction((Put("x" * 500, ""), *(Put(str(n), "") for n in range(500))))
+            lines = lines_run(lambda: node.submit(write, lambda _: None))
+            assert len((await watch).events) == 11
+            assert all(one.cancel() for one in idle)
+            await asyncio.wait(idle)
+            return lines
+
+    assert await cost(500) < 2 * await cost(2)
+
+
+def test_a_condition_costs_the_same_however_many_hold_the_semaphore() -> None:
+    def cost(count: int) -> int:
+        state, restored = State(), State()
+        lease = state.lease()
+        state.do(*(Acquire("lock", lease, number, count) for number in range(count)))
+        restored.restore(state.snapshot())
+        condition = Transaction((Holds("lock", state.revision),))
+        lines = lines_run(lambda: restored.transact(condition))
+        assert restored.transact(condition)
+        restored.release(Release("lock", lease, count - 1))
+        assert not restored.transact(condition)
+        return lines
+
+    assert cost(1000) < 2 * cost(10)
+
+
+def test_add_does_not_scan_a_long_value() -> None:
+    """One batch could otherwise make every member scan it thousands of times."""
+    state = State()
+    state.do(Put("short", " 1\n"), Put("long", " " * 1000 + "1"))
+    assert state.add(Add("short")) == 2
+    with pytest.raises(ValueError, match="not an integer"):
+        state.add(Add("long"))
 
 
 def test_a_watch_costs_its_own_changes_when_many_watches_have_some() -> None:

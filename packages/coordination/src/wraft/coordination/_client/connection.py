@@ -120,6 +120,9 @@ _Call: TypeAlias = asyncio.Future[None]
 PROGRESS_INTERVAL: Final = 1000
 """An idle watch gets a progress notification after this many revisions."""
 
+_MAX_MATCHED: Final = 1_000_000
+"""Characters. Beyond this, each watch looks for its own changes, within its token's time limit."""
+
 _BY_STATE: Final[dict[int, _Waiting]] = {}
 """The waiting calls of each state, by its `id`. All clients of a member share one entry."""
 
@@ -204,7 +207,9 @@ class _Waiting:
             return list(self._watches)
         events = state.store.events("", self._seen)
         longest = max((len(event.key) for event in events), default=0)
-        lengths = self._lengths.irange(maximum=longest)
+        lengths = list(self._lengths.irange(maximum=longest))
+        if sum(lengths) * len(events) > _MAX_MATCHED:
+            return list(self._watches)
         starts = {event.key[:length] for length in lengths for event in events}
         return [start for start in starts if start in self._watches]
 

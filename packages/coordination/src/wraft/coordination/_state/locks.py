@@ -31,12 +31,16 @@ class Line(Struct, gc=False):
     waiting: dict[str, Claim] = {}
 
 
-class Locks(Struct):
+class Locks(Struct, dict=True):
     """The claims to each lock. A lock without claims is not stored."""
 
     by_name: dict[str, Line] = {}
     size: int = 0
     """What the claims count toward the quota."""
+
+    def __post_init__(self) -> None:
+        self._held = {(name, claim.token) for name in self.by_name for claim in self.holders(name)}
+        """The index for `has_token`. Snapshots omit it."""
 
     def find(self, name: str, lease: int, number: int) -> Claim | None:
         line, key = self.by_name.get(name), claim_id(lease, number)
@@ -49,7 +53,7 @@ class Locks(Struct):
 
     def has_token(self, name: str, token: int) -> bool:
         """Whether the holder with this token has the lock."""
-        return any(claim.token == token for claim in self.holders(name))
+        return (name, token) in self._held
 
     def add(self, name: str, claim: Claim, revision: int) -> int:
         """Add a claim at the end of the line."""
@@ -63,20 +67,24 @@ class Locks(Struct):
         for number in numbers:
             key = claim_id(lease, number)
             claims = line.holders if key in line.holders else line.waiting
+            self._held.discard((name, claims[key].token))
             self.size -= _size(name, claims.pop(key))
         return self._grant(name, revision)
 
     def _grant(self, name: str, revision: int) -> int:
         """Grant the lock to the first waiting claims, up to their limits."""
         line = self.by_name[name]
-        token = revision
-        while line.waiting:
-            key, claim = next(iter(line.waiting.items()))
+        token, granted = revision, []
+        for key, claim in line.waiting.items():  # Each new iterator would pass all deleted slots.
             if len(line.holders) >= claim.limit:
                 break
             claim.token = revision = token
             token += 1
-            line.holders[key] = line.waiting.pop(key)
+            line.holders[key] = claim
+            self._held.add((name, claim.token))
+            granted.append(key)
+        for key in granted:
+            del line.waiting[key]
         if not line.holders:
             del self.by_name[name]
         return revision

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from heapq import heappop, heappush
+from itertools import islice
 
 from msgspec import Struct
 
@@ -78,8 +79,7 @@ class Queues(Struct):
     def _assign(self, name: str) -> None:
         """Give the first items to the first waiting claims."""
         queue = self.by_name[name]
-        while queue.items and queue.waiting:
-            key = next(iter(queue.waiting))
+        for key in tuple(islice(queue.waiting, len(queue.items))):
             taker = queue.working[key] = queue.waiting.pop(key)
             taker.item = heappop(queue.items)
         if not (queue.items or queue.working or queue.waiting):
