@@ -232,6 +232,20 @@ def test_a_gitignore_in_the_sources_needs_git(
         build.collect("tiny", tiny=app)
 
 
+@pytest.mark.parametrize("rules", [".gitignore", ".git/info/exclude"])
+def test_a_repository_needs_git(
+    build: Build, make_app: MakeApp, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, rules: str
+) -> None:
+    app = make_app(pyproject=ALONE)
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / rules).write_text("local.py\n")
+    (app / ".gitignore").write_text("site/\n")  # hatchling reads only the nearest one
+    (app / "src/tiny/local.py").write_text("SECRET = 1")
+    monkeypatch.setenv("PATH", "")
+    with pytest.raises(BuildError, match="Install git"):
+        build.collect("tiny", tiny=app)
+
+
 def test_a_repository_that_git_refuses_to_read_stops_the_build(
     build: Build, make_app: MakeApp, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -245,6 +259,22 @@ def test_a_repository_that_git_refuses_to_read_stops_the_build(
     monkeypatch.setenv("GIT_CONFIG_GLOBAL", "/dev/null")
     monkeypatch.setenv("GIT_CONFIG_NOSYSTEM", "1")
     with pytest.raises(BuildError, match=r"safe\.directory"):
+        build.collect("tiny", tiny=app)
+
+
+@pytest.mark.parametrize("damaged", [".git", ".git/index", ".git/config"])
+def test_a_repository_that_git_cannot_read_stops_the_build(
+    build: Build, make_app: MakeApp, tmp_path: Path, damaged: str
+) -> None:
+    """The first is a worktree or submodule that is mounted without its main repository."""
+    app = make_app(pyproject=ALONE)
+    if damaged != ".git":
+        subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / damaged).write_text("gitdir: /elsewhere\n")
+    (tmp_path / ".gitignore").write_text("local.py\n")
+    (app / ".gitignore").write_text("site/\n")
+    (app / "src/tiny/local.py").write_text("SECRET = 1")
+    with pytest.raises(BuildError, match="git cannot list"):
         build.collect("tiny", tiny=app)
 
 

@@ -196,13 +196,12 @@ def is_hidden(name: str) -> bool:
 def ignored_by_git(folder: Path) -> set[Path]:
     """Return the files in a project's `src` that git ignores.
 
-    :raises BuildError: `src` has a `.gitignore`, and git is not installed; or git distrusts the
-        repository
+    :raises BuildError: git is needed but not installed, or cannot read the repository
     """
 
     def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
         done = subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
-        if b"safe.directory" in done.stderr:  # The repository belongs to another user.
+        if done.returncode > 1:  # For example, the repository belongs to another user.
             raise BuildError(f"git cannot list the files to leave out: {os.fsdecode(done.stderr)}")
         return done
 
@@ -214,13 +213,15 @@ def ignored_by_git(folder: Path) -> set[Path]:
             for parent, _, files in os.walk(path, followlinks=True):
                 yield from (Path(parent, file) for file in files)
 
+    places = (one / ".git" for one in (folder.resolve() / "src").parents)
+    repository = next(filter(Path.exists, places), None)
     if shutil.which("git") is None:
-        if rules := next(folder.glob("src/**/.gitignore"), None):
-            raise BuildError(f"Install git, so that the page leaves out what {rules} names")
+        if rules := repository or next(folder.glob("src/**/.gitignore"), None):
+            raise BuildError(f"Install git, so that the page leaves out what {rules} ignores")
         return set()
     with tempfile.TemporaryDirectory() as scratch:
         options = []
-        if git("check-ignore", "pyproject.toml").returncode != 1:
+        if repository is None or git("check-ignore", "pyproject.toml").returncode == 0:
             # The project belongs to no repository, but its .gitignore files still apply.
             git("init", "--bare", scratch)
             options = [f"--git-dir={scratch}", "--work-tree=."]
