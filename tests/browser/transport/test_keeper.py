@@ -1,11 +1,15 @@
 """A page and a process understand each other's ciphertext, in a keeper and through its relay."""
 
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
+from threading import Thread
 
 import pytest
 from anyio.from_thread import BlockingPortal, start_blocking_portal
 from msgspec.structs import replace
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.server import ServerConnection, serve
 
 from tests.browser.transport.conftest import Window
 from tests.unit.transport.keeper.keepers import Room
@@ -76,3 +80,29 @@ def test_a_page_and_a_process_share_a_list(
         assert window.get("result") == [*items, "secret of bob", "secret" * 30_000]
     assert any(frame[1] == frames.Relay.__struct_config__.tag for frame in keeper.traffic)
     assert b"secret" not in b"".join(keeper.traffic)
+
+
+def test_a_page_disconnects_from_a_flood_of_small_frames(windows: list[Window]) -> None:
+    """Each one is an event, behind which the messages of other members have to wait."""
+
+    def flood(websocket: ServerConnection) -> None:
+        with suppress(ConnectionClosed):
+            websocket.recv()
+            for _ in range(5000):
+                websocket.send(b"x")
+            websocket.recv()
+
+    window = windows[0]
+    window.open()
+    with serve(flood, "127.0.0.1", 0) as server:
+        Thread(target=server.serve_forever, daemon=True).start()
+        window.run(
+            "from wraft.transport.keeper.browser import BrowserPlatform\n"
+            f"link = BrowserPlatform().connect('ws://127.0.0.1:{server.socket.getsockname()[1]}')\n"
+            "flooded = await link.__aenter__()\n"
+            "await flooded.send(b'x')"
+        )
+        try:
+            window.wait("flooded._socket.readyState != 1")
+        finally:
+            window.run("await link.__aexit__(None, None, None)")

@@ -63,7 +63,7 @@ _SCRIPT: Final = """(() => {
       let [unread, size, wake] = [[], 0, () => {}];
       socket.onopen = socket.onclose = () => wake();
       socket.onmessage = ({ data }) => {
-        size += data.byteLength + 100;
+        size += data.byteLength + 4096;  // Many small events cost more than one large one.
         if (size <= limit) unread.push(data);
         else socket.close();  // also for a text, which has no byteLength
         wake();
@@ -75,7 +75,7 @@ _SCRIPT: Final = """(() => {
         async take() {
           while (!unread.length && socket.readyState === WebSocket.OPEN) await change();
           const taken = unread.splice(0, 64);  // Python converts them without a pause.
-          for (const data of taken) size -= data.byteLength + 100;
+          for (const data of taken) size -= data.byteLength + 4096;
           return taken;
         },
       };
