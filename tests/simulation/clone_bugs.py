@@ -31,8 +31,8 @@ CLONE_BUGS = (
     Bug(
         "the record of a start lacks the start",
         "record_start",
-        "Step(sequence, restored.term, restored.voted_for, 0, (), incarnation=incarnation)",
-        "Step(sequence, restored.term, restored.voted_for, 0, ())",
+        "synced_record(sequence, restored.term, restored.voted_for, incarnation)",
+        "synced_record(sequence, restored.term, restored.voted_for, None)",
         ("restart", "recovering members", "running"),
         "clones",
         shown_by="test_a_start_is_recorded_before_the_transport_knows_it",

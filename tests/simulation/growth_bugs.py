@@ -32,7 +32,7 @@ GROWTH_BUGS = (
     Bug(
         "a closed window keeps its place until the next one is closed, too",
         "_is_closed",
-        "_priority(raft, voter) < PROCESS",
+        "priority_of(raft, voter) < PROCESS",
         "False",
         (),
         shown_by="test_windows_can_be_closed_one_after_the_other",

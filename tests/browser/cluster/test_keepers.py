@@ -151,7 +151,7 @@ def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     eve.picture("newcomer")
 
 
-def test_the_front_page_offers_both_kinds_and_one_tap_changes_it(make_world: MakeWorld) -> None:
+def test_the_front_page_offers_both_kinds_and_invite_changes_it(make_world: MakeWorld) -> None:
     world = make_world(default_kind=True)
     ann, bob, *_ = world.phones
     ann.open("../")
@@ -171,6 +171,7 @@ def test_the_front_page_offers_both_kinds_and_one_tap_changes_it(make_world: Mak
     expect(ann.by_id("together")).to_contain_text("Keep this page open")
     ann.picture("devices")
     ann.by_id("change-kind").click()
+    ann.by_id("make-link").click()
     expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the edit link for 365 days")
     world.link = ann.fragment
     ann.by_id("close-invite").click()

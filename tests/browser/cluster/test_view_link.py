@@ -117,6 +117,7 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
         expect(ann.by_id(name)).to_be_hidden()
     ann.picture("needs-keeper")
     ann.by_id("change-kind").click()
+    ann.by_id("make-link").click()
     expect(ann.by_id("saving")).to_contain_text("Saved on a server.")
     expect(ann.by_id("invite-link")).to_be_visible()
     expect(ann.by_id("view-needs-keeper")).to_be_hidden()

@@ -104,5 +104,6 @@ def test_a_page_disconnects_from_a_flood_of_small_frames(windows: list[Window]) 
         )
         try:
             window.wait("flooded._socket.readyState != 1")
+            assert window.get("flooded._is_flooded()")
         finally:
             window.run("await link.__aexit__(None, None, None)")

@@ -5,6 +5,7 @@ import os
 from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from itertools import count
+from unittest.mock import AsyncMock, Mock
 
 import msgspec
 import pytest
@@ -29,8 +30,10 @@ from wraft.core._wire.messages import FetchReply
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryStorage
 from wraft.transport.common import CombinedTransport, Kind, new_key
+from wraft.transport.keeper import _connection
 from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper._connection import KeeperConnection
+from wraft.transport.keeper._platform import Flooded
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import TcpTransport
 
@@ -111,6 +114,25 @@ async def test_a_flood_does_not_stop_a_devices_only_cluster(flood: str) -> None:
         for number in range(20):
             await asyncio.sleep(0.05)
             assert len(await nodes[number % 3].propose("milk")) == number + 1
+
+
+async def test_a_page_stays_away_longer_after_each_flood(monkeypatch: pytest.MonkeyPatch) -> None:
+    pauses: list[float] = []
+
+    async def sleep(seconds: float) -> None:
+        pauses.append(seconds)
+        if len(pauses) == 4:
+            raise asyncio.CancelledError
+
+    monkeypatch.setattr(KeeperConnection, "_connect", AsyncMock(side_effect=Flooded))
+    monkeypatch.setattr(_connection, "asyncio", Mock(wraps=asyncio, sleep=sleep))
+    transport = NativeKeeperTransport(new_key(), "ws://127.0.0.1:9")
+    connection = KeeperConnection(
+        transport.keepers[0], Mock(), platform=Mock(), cluster_key="", token="", settings=SETTINGS
+    )
+    with pytest.raises(asyncio.CancelledError):
+        await connection._run("ann")
+    assert all(pause >= least for pause, least in zip(pauses, (2, 10, 60, 60), strict=True))
 
 
 @pytest.mark.parametrize("prefix", ["0", "z"], ids=["accepted", "offered"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -98,7 +99,7 @@ async def test_new_links_and_restored_versions_keep_their_kind(
     assert kind_of(parse_invitation(location.hash)) is kind
 
 
-async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
+async def test_a_change_of_kind_replaces_the_list_until_somebody_else_has_joined(
     devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(link_rotation, "_CLOSE_TIMEOUT", 60)
@@ -107,7 +108,7 @@ async def test_one_tap_changes_the_kind_until_somebody_else_has_joined(
     await is_saved_on_server(ann)
     await ann.click("invite")
     for name, saved in ("Only on our devices", "this device"), ("Always available", "a server"):
-        await ann.click("change-kind")
+        await ann.click("change-kind", *["make-link"] * (name == "Always available"))
         await ann.until(devices.tasks[ann].done)
         (old,) = await NativeKeeperTransport(ann.key, keeper.url).inspect()
         assert old.keeper_id is None
@@ -186,7 +187,9 @@ async def test_nobody_is_asked_after_the_kind_is_settled(
     await devices.reload(ann)
     await ann.click("invite")
     assert ann.page.is_shown("invite-link")
-    assert (ann.key, ann.page.text("change-kind")) == (devices.key, "Get a link that always works")
+    await ann.click("change-kind")  # A double tap on "No" can land here.
+    assert ann.page.text("make-link") == "Make a new link"
+    assert not ann.session.rotation.is_busy
 
 
 async def test_a_paused_list_continues_on_the_server_and_the_others_add_what_they_have(
@@ -212,6 +215,23 @@ async def test_a_paused_list_continues_on_the_server_and_the_others_add_what_the
     await has_total(bob, 7)
     await bob.click("add-old-version", "confirm")
     await has_total(bob, 9)
+    await devices.open(bob, devices.key)
+    await bob.shows("old-link", "This is the old link.")
+
+
+@pytest.mark.usefixtures("keeper")
+async def test_saved_does_not_appear_while_a_change_is_pending(devices: Devices) -> None:
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    await devices.reload(ann)
+    room = ann.app.member
+    room.propose(Add(1))
+    while room.changes:
+        ann.page.draw("bar")
+        assert "You can close" not in ann.page.text("saving")
+        await asyncio.sleep(0)
+    await is_saved_on_server(ann)
 
 
 @pytest.mark.usefixtures("keeper")

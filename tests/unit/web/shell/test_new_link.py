@@ -276,7 +276,7 @@ async def test_text_submitted_while_waiting_under_the_old_link_is_offered(device
 async def test_a_new_link_is_offered_after_continuing_without_a_device(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
-    await bob.click("new-cluster-options", "force-new-cluster", "confirm")
+    await bob.click("continue-alone", "confirm")
     await devices.restarts(bob)
     await bob.shows("role", "leader")
     await bob.click("offered-new-link", "make-link")

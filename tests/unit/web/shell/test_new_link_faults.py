@@ -90,7 +90,7 @@ async def test_a_new_link_that_was_shown_survives_a_killed_browser(
     await devices.restarts(ann)
     await kill_since(devices, ann, before)
     await devices.reload(ann)
-    await ann.shows("link-is-new", "This link is new.")
+    await ann.shows("link-is-new", "The link has changed.")
     assert await ann.app.member.propose(Add(1)) == 8
 
 
@@ -200,7 +200,7 @@ async def test_a_device_stays_at_the_old_link_until_it_can_store_the_new_one(
         assert not devices.tasks[ann].done()
     ann.app.member.propose(Add(1))
     await follow_the_page(devices, ann, 8)
-    await ann.shows("link-is-new", "This link is new.")
+    await ann.shows("link-is-new", "The link has changed.")
 
 
 async def test_changes_are_not_moved_into_a_link_that_another_tab_runs(

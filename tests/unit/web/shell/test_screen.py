@@ -61,7 +61,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
         (
             {"connected": ("b",)},
             {"peers": ["connected", "waiting"], "searched": 4},
-            "is here. 2 more devices wait.",
+            "is here. One more device waits.",
             True,
         ),
     ],
@@ -92,7 +92,7 @@ def test_somebody_who_waits_reads_what_to_ask_of_the_sender(
 @pytest.mark.parametrize("connected", [(), ("x",)])
 @pytest.mark.parametrize(
     "has_keepers, is_owner, action",
-    [(1, 1, "kept-link"), (1, 0, "new-cluster-options"), (0, 1, "new-cluster-options")],
+    [(1, 1, "kept-link"), (1, 0, "continue-alone"), (0, 1, "continue-alone")],
 )
 def test_a_paused_list_offers_a_way_to_continue(
     connected: tuple[str, ...], action: str, *, has_keepers: bool, is_owner: bool

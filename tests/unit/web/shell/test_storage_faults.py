@@ -369,7 +369,7 @@ async def test_a_change_that_blocks_all_others_can_be_dropped(
 async def test_a_second_decision_does_not_replace_the_one_in_progress(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
-    await bob.click("new-cluster-options", "force-new-cluster", "confirm")
+    await bob.click("continue-alone", "confirm")
     bob.session.node._started().on_superseded()  # On its own, this deletes the journal.
     await devices.restarts(bob)
     await has_total(bob, 7)

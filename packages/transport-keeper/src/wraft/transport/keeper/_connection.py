@@ -49,7 +49,7 @@ from wraft.transport.common.unstable.dialing import retry_delay
 from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
 from wraft.transport.common.unstable.time_share import LeakyBucket
 from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper._platform import Platform, Socket, Unsupported
+from wraft.transport.keeper._platform import Flooded, Platform, Socket, Unsupported
 from wraft.transport.keeper._sealing import (
     Forged,
     LogKey,
@@ -68,6 +68,8 @@ _LONGEST_DELAY: Final = 5.0
 _REPLACED_DELAY: Final = 20.0
 """Extra backoff after a clone has replaced this member, or the two would keep evicting each
 other."""
+_FLOOD_DELAYS: Final = (2.0, 10.0, 60.0)
+"""Extra backoff after consecutive floods. The first may be the backlog of a suspended page."""
 _HANDSHAKE_TIMEOUT: Final = 20.0
 _FLUSH_TIMEOUT: Final = 1.0
 _ERROR_LIFETIME: Final = 30.0
@@ -358,14 +360,17 @@ class KeeperConnection:
     # ------------------------------------------------------------------------------- the connection
 
     async def _run(self, member: str) -> None:
-        failures, rng = 0, SystemRandom()
+        failures, floods, rng = 0, 0, SystemRandom()
         while True:
-            began = time.monotonic()
+            began, pause = time.monotonic(), 0.0
             try:
                 await self._connect(member)
             except Unsupported as error:
                 self._report("unsupported", str(error))
                 return
+            except Flooded:
+                floods = floods if time.monotonic() - began < _FLOOD_DELAYS[-1] else 0
+                pause, floods = _FLOOD_DELAYS[min(floods, len(_FLOOD_DELAYS) - 1)], floods + 1
             except OSError as error:  # TimeoutError is one.
                 self._on_failed(str(error) or "no answer")
             except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
@@ -377,7 +382,7 @@ class KeeperConnection:
             if self._is_closing:
                 return
             failures = 1 if time.monotonic() - began > _LONGEST_DELAY else failures + 1
-            delay = retry_delay(rng, failures, _FIRST_DELAY, _LONGEST_DELAY)
+            delay = pause + retry_delay(rng, failures, _FIRST_DELAY, _LONGEST_DELAY)
             if self._reason == "replaced" and self._reported_at >= began:
                 delay += _REPLACED_DELAY
             await asyncio.sleep(delay)

@@ -7,6 +7,10 @@ from typing import Protocol
 from wraft.transport.common.unstable.cipher import Cipher
 
 
+class Flooded(ConnectionError):
+    """A page has closed a socket, because far more arrived than it could read."""
+
+
 class Unsupported(Exception):
     """This platform cannot use keepers. The message is suitable for users."""
 

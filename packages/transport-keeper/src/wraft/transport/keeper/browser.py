@@ -16,7 +16,7 @@ from pyodide.ffi import JsException, to_js
 
 from wraft.transport.common.unstable.browser import BrowserCipher
 from wraft.transport.keeper._frames import MAX_FRAME_BYTES
-from wraft.transport.keeper._platform import Unsupported
+from wraft.transport.keeper._platform import Flooded, Unsupported
 from wraft.transport.keeper._transport import KeeperTransport
 
 __all__ = ["BrowserKeeperTransport", "BrowserPlatform"]
@@ -65,13 +65,17 @@ _SCRIPT: Final = """(() => {
       socket.onmessage = ({ data }) => {
         size += data.byteLength + 4096;  // Many small events cost more than one large one.
         if (size <= limit) unread.push(data);
-        else socket.close();  // also for a text, which has no byteLength
+        else {  // also for a text, which has no byteLength
+          unread = [];
+          socket.close();
+        }
         wake();
       };
       const change = () => new Promise((resolve) => { wake = resolve; });
       return {
         socket,
         opened: change(),
+        isFlooded: () => !(size <= limit),
         async take() {
           while (!unread.length && socket.readyState === WebSocket.OPEN) await change();
           const taken = unread.splice(0, 64);  // Python converts them without a pause.
@@ -102,11 +106,12 @@ class _Socket:
     def __init__(self, connection: Any) -> None:
         self._take = connection.take
         self._socket = connection.socket
+        self._is_flooded = connection.isFlooded
         self._received: deque[bytes] = deque()
 
     def require_open(self) -> None:
         if self._socket.readyState != 1:
-            raise ConnectionError("the WebSocket has closed")
+            raise (Flooded if self._is_flooded() else ConnectionError)("the WebSocket has closed")
 
     async def send(self, data: bytes) -> None:
         self.require_open()

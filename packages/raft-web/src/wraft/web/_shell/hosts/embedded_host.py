@@ -136,10 +136,12 @@ class EmbeddedHost:
     def _destination(self) -> tuple[str, str]:
         """Return the key to run, and the route. The page may still be passing an old key."""
         old, self.key = self.key, self._tab.store(self.key).newest_key()
-        if old != self.key and old in (address := str(location.href)):
-            window.history.replaceState(window.history.state, "", address.replace(old, self.key))
-        fragment = parse_fragment(repair_link(str(location.search), str(location.hash)) or "")
-        return self.key, fragment.route if fragment.key == self.key else "/"
+        page, mark, fragment = str(location.href).partition("#")
+        if old != self.key and old in fragment:  # The rest of the address reaches the server.
+            address = page + mark + fragment.replace(old, self.key)
+            window.history.replaceState(window.history.state, "", address)
+        link = parse_fragment(repair_link(str(location.search), str(location.hash)) or "")
+        return self.key, link.route if link.key == self.key else "/"
 
     def _end(self, why: str) -> None:
         self.saving, self.error = "", why

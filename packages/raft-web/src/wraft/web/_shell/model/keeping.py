@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 RETRY_INTERVAL: Final = 60.0
 """Seconds between two automatic attempts to give a copy to the keepers."""
 
-STORE_TIME: Final = 15.0
+STORE_TIME: Final = 10.0
 """Seconds for which an invitation waits for keepers that neither connect nor fail."""
 
 CONNECT_TIME: Final = 3.0

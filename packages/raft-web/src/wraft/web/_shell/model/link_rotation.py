@@ -386,6 +386,13 @@ class LinkRotation:
             if _secret_of(old.key) in self.notes.earlier:  # The group may yet choose a fork.
                 old.move_to(self._store)
 
+    def succeed(self) -> None:
+        """Mark the earlier links as replaced. It needs the user's consent, as old keys may leak."""
+        for old in self._related():
+            if _secret_of(old.key) in self.notes.earlier and not old.moved_to:
+                with suppress(StorageFull):
+                    old.move_to(self._store)
+
     async def _move_changes(
         self, old: ClusterStore, new: ClusterStore, *, locked: ClusterStore
     ) -> None:

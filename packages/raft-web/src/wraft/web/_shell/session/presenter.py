@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from wraft.web._shell.session.room import MemberRoom
     from wraft.web._shell.ui.copies import CopyDialogs
     from wraft.web._shell.ui.document import Document
+    from wraft.web._shell.ui.saving import Saving
     from wraft.web.app import Page
 
 
@@ -103,6 +104,7 @@ class Presenter:
         self._borrowed: BorrowedState | None = None
         """Exists until this device has data of its own."""
         self._drawn: Screen | None = None
+        self._claim: Saving | None = None
         self._saved_title = ""
         self._has_met_others = False
 
@@ -114,7 +116,7 @@ class Presenter:
         document, node = self.document, self.node
         self.room.continue_changes()
         self.copies.watch(node, partial(self._restart, AfterStop.REJOIN))
-        self._copy_dialogs.attach(self.room)
+        self._copy_dialogs.attach(self.room, on_add=self.rotation.succeed)
         # Its own copy is shown immediately, whoever else is here.
         if not (is_new or node.status().log.last_index):
             self._borrowed = BorrowedState(document, node.admin, self.page.make_state, self._borrow)
@@ -130,8 +132,8 @@ class Presenter:
             self.invitation.open()
         document.show("bar", self._view)
         if document.app is None:
-            noun = document.settings.noun
-            document.show("opening", lambda: opening_view(self.screen().opening, noun))
+            noun, follow = document.settings.noun, self.rotation.open
+            document.show("opening", lambda: opening_view(self.screen().opening, noun, follow))
             document.show_screen("opening")
 
     def close(self) -> None:
@@ -207,7 +209,7 @@ class Presenter:
             self.keeping.placement.poll(status)
         if facts.is_outdated:
             document.request_update(lacks_release=facts.lacks_release)
-        if decide(facts) != self._drawn or self.invitation.is_open:
+        if self._decide(facts) != self._drawn or self.invitation.is_open:
             document.redraw()
 
     def _poll_versions(self, status: Status) -> None:
@@ -236,7 +238,16 @@ class Presenter:
 
     def screen(self) -> Screen:
         """Return what the page says now."""
-        return decide(self._facts())
+        return self._decide(self._facts())
+
+    def _decide(self, facts: Facts) -> Screen:
+        """A claim may stay during a quick change, but none appears while a change is pending."""
+        screen = decide(facts)
+        if facts.has_pending and screen.saving != self._claim:
+            self.room.pending.report_now()
+            screen = decide(facts._replace(is_slow=True))
+        self._claim = screen.saving
+        return screen
 
     def _facts(self) -> Facts:
         document, room, link, keeping = self.document, self.room, self.rotation, self.keeping
@@ -292,7 +303,7 @@ class Presenter:
     def _view(self) -> h.Child:
         """Return the banners, the bar, and the dialogs that they open."""
         facts, people = self._facts(), self.room.people_bar
-        screen = self._drawn = decide(facts)
+        screen = self._drawn = self._decide(facts)
         # Without the app there is nothing to say about its data, unless this device has stopped.
         if screen.opening and facts.status.error is None:
             return None

@@ -300,6 +300,11 @@ class PendingChanges:
         if self._watched is None:
             self._check()
 
+    def report_now(self) -> None:
+        """Count the pending changes as slow until the next check."""
+        self.watch()
+        self.is_slow = True
+
     def close(self) -> None:
         """Stop checking. The member is stopping, so its changes stay pending."""
         self._changes = tuple

@@ -42,14 +42,18 @@ def bar_view(saving: Saving, menu: h.Child, *controls: h.Child) -> h.Element:
     return h.section(line, class_="bar", aria_label="Status", data_part="bar")
 
 
-def opening_view(opening: Opening | None, noun: str) -> h.Child:
-    """Return the screen that explains the wait for the data."""
+def opening_view(
+    opening: Opening | None, noun: str, follow: Callable[[], object] = tuple
+) -> h.Child:
+    """Return the screen that explains the wait for the data. `follow` opens the new link."""
     if opening is None:
         return None
     name = "needs-sender" if opening.needs_sender else "request"
     return (
         h.p(opening.message, role="status", data_testid="opening"),
         opening.request and h.p(h.b(opening.request), data_testid=name),
+        opening.has_new_link
+        and h.p(button("Open the new link", "open-new-link", follow, "primary")),
         opening.links_to_check and h.p(_why(), class_="buttons"),
         opening.may_last and h.p(h.a(f"Your {noun}s", href="#overview"), class_="buttons"),
     )

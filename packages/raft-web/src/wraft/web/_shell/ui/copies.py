@@ -33,9 +33,11 @@ class CopyDialogs:
         """The daily versions in the dialog, while it is open."""
         self._add: Callable[[str], None] | None = None
         """Exists once a member runs whose app can compare two versions."""
+        self._on_add: Callable[[], None]
 
-    def attach(self, room: FullRoom[Any]) -> None:
-        """Offer to add what is missing to this room."""
+    def attach(self, room: FullRoom[Any], on_add: Callable[[], None]) -> None:
+        """Offer to add what is missing to this room, and call `on_add` if the user agrees."""
+        self._on_add = on_add
         missing = self._copies.missing
         self._add = missing and partial(self._ask_to_add, room=room, missing=missing)
         self.draw()
@@ -151,6 +153,7 @@ class CopyDialogs:
             return
 
         def add() -> None:
+            self._on_add()
             # Compare again, because somebody may have added them meanwhile.
             for _, command in list(missing(room.optimistic_state, old)):
                 if command is not None:

@@ -34,11 +34,7 @@ if TYPE_CHECKING:
     from wraft.web._shell.ui.new_link import NewLinkDialog
     from wraft.web._shell.ui.screen import Facts
 
-_CHANGE_TO: Final = {
-    Kind.DEVICES: "Keep it only on our devices",
-    Kind.KEPT: "Get a link that always works",
-}
-_IS_NEW: Final = "This link is new. If you have sent the old one, send this to everybody again."
+_IS_NEW: Final = "The link has changed. If you sent the old one, send everybody the new one."
 
 _COPIED_TIME: Final = 1.5  # seconds
 
@@ -78,7 +74,7 @@ class Invitation:
         self._keeping = keeping
         self._rotation = rotation
         self._new_link = new_link
-        self.is_open = False
+        self.is_open = self._asks = False
         self._access = "edit"
         self._urls = {"edit": own_link(document.address, key, document.settings.link).url}
         self._codes: dict[str, str] = {}
@@ -94,7 +90,8 @@ class Invitation:
             self._document.redraw()
 
     def open(self) -> None:
-        self.is_open = True
+        # The question stays if a window joins meanwhile, so that its other links do not move.
+        self.is_open, self._asks = True, self._rotation.is_kind_undecided
         if self._keeping is not None:
             self._keeping.on_invite()
         asyncio.get_running_loop().call_later(_CODE_DELAY, self._make_code)
@@ -105,7 +102,8 @@ class Invitation:
         self.is_open = False
 
     def view(self, facts: Facts) -> h.Element:
-        asks = facts.is_owner and self._rotation.is_kind_undecided and not facts.is_changing_kind
+        asks = self._asks and facts.is_owner
+        asks &= not (facts.is_changing_kind or self._rotation.notes.is_kind_chosen)
         content = self.is_open and (self._question() if asks else self._content(facts))
         return dialog("invite", content, self.close)
 
@@ -141,11 +139,14 @@ class Invitation:
         may_move = facts.is_owner and not (status.error or facts.replacement)
         is_stored = is_ready and bool(status.keepers)
         code = self._codes.get(self._access)
+        # It always asks first, because a double tap on the question's "No" can land on it.
+        ask = partial(self._new_link.open, Kind.KEPT)
+        offer_kept = button("Get a link that always works…", "change-kind", ask)
         ways = (
             has_link and self._link("" if status.keepers else error, is_shown=is_ready),
             "view" in self._urls and self._access_choice(),
             self._explain(status),
-            may_move and has_keepers and keeping is None and h.p(self._change_kind(Kind.KEPT)),
+            may_move and has_keepers and keeping is None and h.p(offer_kept),
             has_link
             and h.img(src=code, class_="code", alt="The link's QR code", data_testid="code"),
             self._access == "edit" and self._other_windows(),
@@ -170,14 +171,12 @@ class Invitation:
         )
 
     def _moves(self) -> h.Element:
+        leave = partial(self._new_link.change_kind, Kind.DEVICES)
         return h.p(
-            self._keeping is not None and self._change_kind(Kind.DEVICES),
+            bool(self._keeping) and button("Keep it only on our devices", "change-kind", leave),
             button("Make a new link…", "new-link", self._ask_for_new_link),
             class_="actions",
         )
-
-    def _change_kind(self, kind: Kind) -> h.Element:
-        return button(_CHANGE_TO[kind], "change-kind", partial(self._new_link.change_kind, kind))
 
     def _ask_for_new_link(self) -> None:
         self.close()
@@ -337,7 +336,10 @@ def _progress(keeping: Keeping, status: Status, noun: str) -> str:
     """Say whether the keepers have their copies, and for how long."""
     keepers = keeping.transport.keepers
     if keeping.is_storing(status):
-        return "Storing the encrypted copy… Keep this page open."
+        step = (
+            "Waiting for the server…" if keeping.is_unreachable else "Storing the encrypted copy…"
+        )
+        return f"{step} Keep this page open."
     if not status.keepers:
         failure = f"The last attempt failed: {error_text(keeping.error)}. " if keeping.error else ""
         why = next((f"{one.error} " for one in keepers if one.error), failure)

@@ -93,6 +93,7 @@ class Menu:
         self.actions: Actions = {
             "rejoin": self.rejoin,
             "copy-gone": self._ask_to_force,
+            "continue-alone": self._ask_to_force,
             "switch-version": self._ask_to_switch,
             "stuck-options": self._show_offer,
             "new-cluster-options": self._show_offer,

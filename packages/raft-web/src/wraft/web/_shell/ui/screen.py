@@ -82,6 +82,7 @@ class Opening(NamedTuple):
     message: str
     may_last: bool = False  # this step may take a long time
     needs_sender: bool = False  # nobody who is connected has the data
+    has_new_link: bool = False
     request: str = ""  # what to ask of the sender
     links_to_check: bool = False
 
@@ -198,7 +199,7 @@ def _delays(facts: Facts) -> Iterator[Banner]:
     if status.error is not None:
         return
     is_paused = facts.may_recover and not (facts.is_kept or facts.replacement)
-    if status.state.stuck_entry or (status.connected and status.recovery.recovering_members):
+    if status.state.stuck_entry or status.recovery.recovering_members:
         is_paused = False  # Waiting for the others may not help.
     if is_paused and facts.connection_error in {"", UNREACHABLE}:
         yield _paused(facts)
@@ -224,7 +225,7 @@ def _paused(facts: Facts) -> Banner:
     text = f"This {facts.noun} is paused until the others open it again."
     if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
         text += " If they have it open, ask whether they have a newer link."
-    buttons = {"new-cluster-options": "Are the others not coming back?"}
+    buttons = {"continue-alone": "Are the others not coming back?"}
     if facts.has_keepers and facts.is_owner:
         buttons = {"kept-link": "Continue without them…"}
     elif facts.has_keepers:
@@ -350,7 +351,7 @@ def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> st
 def _opening(facts: Facts) -> Opening:
     status, noun, is_stuck = facts.status, facts.noun, facts.searched >= STUCK_AFTER
     if notice := _replaced_notice(facts) or _outdated_notice(facts):
-        return Opening(notice, may_last=True)
+        return Opening(notice, may_last=True, has_new_link=facts.replacement == "moved")
     nobody = f"Nobody who has this {noun} is here."
     request = "Ask the sender to open it while you keep this page open, or to send its newest link."
     if facts.has_keepers and not facts.is_kept:
@@ -375,7 +376,7 @@ def _opening(facts: Facts) -> Opening:
     if facts.is_kept:
         message = f"The server does not have this {noun}."
         request = "Ask the sender to open it, and to press “Restore it” if their page offers that."
-    if others := len(facts.peers):
+    if others := facts.peers.count("connected"):
         message += " One more device waits." if others == 1 else f" {others} more devices wait."
     return Opening(message, may_last=True, needs_sender=True, request=request)
 
