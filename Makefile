@@ -31,6 +31,8 @@ TESTS ?= -m "not browser and not nightly"
 RUN_SEED := $(or $(SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 SEEDS ?= 100000
 PLANS ?= 1000
+# Not ?=, because WSL sets NAME in the environment.
+NAME := browser
 BENCH ?=
 STEPS ?= 400
 PROFILE ?=
@@ -43,14 +45,16 @@ export PIP_DISABLE_PIP_VERSION_CHECK := 1
 export PIP_NO_INPUT := 1
 
 .PHONY: help
-help: ## list the targets
+help:
 	@echo "WRaft for Python: make TARGET, where TARGET is one of"
-	@sed -nE 's/^([a-z-]+):[^#]*## (.*)/  \1\t\2/p' $(MAKEFILE_LIST) | expand -t 18
+	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-18s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # ------------------------------------------------------------------------------------------- targets
 
 # These sites are never deployed, so the releases that another checkout built there do not matter.
 build_site = rm -f $(2)/*/releases.json && $(BIN)/wraft web build $(1) --out $(2)
+
+##@ Try it
 
 .PHONY: demo
 demo: python npm ## build and serve the demo, a todo list shared by three browser windows (PORT=8000)
@@ -73,9 +77,29 @@ docs: python npm ## build the documentation into build/docs/index.html
 	@$(BIN)/python -m tools.visualization build/docs/visualization
 	@echo "== Open build/docs/index.html"
 
-.PHONY: links
-links: python ## check the documentation's external links
-	@$(BIN)/python -m tools.documentation.links
+##@ Check a change
+
+.PHONY: fix
+fix: python ## apply ruff's automatic fixes and format the code
+	@$(BIN)/ruff check --fix
+	@$(BIN)/ruff format
+
+.PHONY: verify
+verify: python ## check style, types and import rules; changes nothing
+	@echo "== Checking rules (ruff check)"
+	@$(BIN)/ruff check
+	@echo "== Checking format (ruff format --check)"
+	@$(BIN)/ruff format --check
+	@echo "== Checking types (mypy --strict)"
+	@$(BIN)/mypy --strict $(CHECKED)
+	@echo "== Checking who imports whom"
+	@$(BIN)/lint-imports --cache-dir build/import-linter >build/imports.txt || { cat build/imports.txt; exit 1; }
+	@$(BIN)/python -m tools.purity
+
+.PHONY: quick
+quick: python npm verify ## run verify and the fast tests, without browsers
+	@echo "== Running the tests that need no browser"
+	@$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS)
 
 .PHONY: test
 test: python npm chromium ## run verify and the fast tests, including those in real browsers
@@ -101,6 +125,8 @@ test-integration: python npm browser relays hosts servers ## run the slower test
 	$(PYTEST) $(IN_BROWSERS) -m "slow and not nightly and browser" -n 3 || failed=1; \
 	exit $$failed
 
+##@ Test in depth
+
 .PHONY: nightly
 nightly: python npm browser relays hosts servers ## run all remaining tests and new random histories; SEED= repeats a run
 	@$(REPORT_TIME); failed=0; \
@@ -119,10 +145,6 @@ nightly: python npm browser relays hosts servers ## run all remaining tests and 
 	$(PYTEST) $(ON_HOSTS) -m browser -n 3 || failed=1; \
 	exit $$failed
 
-.PHONY: flakes
-flakes: python npm browser relays hosts servers ## find flaky tests by freezing processes and delaying sockets: TESTS=tests/unit/node, SEED=
-	@$(BIN)/python -m tools.flakes $(RUN_SEED) $(TESTS) -n 3 --dist worksteal
-
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## run all browser tests in both Chromium and Firefox; takes an hour
 	@$(PYTEST) $(IN_BROWSERS) --ignore $(ALONE) -m browser -n 3 --browser chromium --browser firefox
@@ -133,27 +155,23 @@ test-browsers: python npm browser relays hosts ## run all browser tests in both 
 test-containers: python npm browser ## test the compose file, with backup and restore; needs Docker, and ports 80, 443 and 8765
 	@$(PYTEST) tests/deploy/in_containers.py
 
-.PHONY: quick
-quick: python npm verify ## run verify and the fast tests, without browsers
-	@echo "== Running the tests that need no browser"
-	@$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS)
+.PHONY: flakes
+flakes: python npm browser relays hosts servers ## find flaky tests by freezing processes and delaying sockets: TESTS=tests/unit/node, SEED=
+	@$(BIN)/python -m tools.flakes $(RUN_SEED) $(TESTS) -n 3 --dist worksteal
 
-.PHONY: verify
-verify: python ## check style, types and import rules; changes nothing
-	@echo "== Checking rules (ruff check)"
-	@$(BIN)/ruff check
-	@echo "== Checking format (ruff format --check)"
-	@$(BIN)/ruff format --check
-	@echo "== Checking types (mypy --strict)"
-	@$(BIN)/mypy --strict $(CHECKED)
-	@echo "== Checking who imports whom"
-	@$(BIN)/lint-imports --cache-dir build/import-linter >build/imports.txt || { cat build/imports.txt; exit 1; }
-	@$(BIN)/python -m tools.purity
+.PHONY: coverage
+coverage: python ## measure the test coverage of each folder of the core
+	@echo "== Running the tests of the core"
+	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios \
+	    tests/unit/coordination/test_{quota,forced_cluster}.py
+	@for folder in packages/raft-core/src/wraft/core/{_[a-z]*/,}; do \
+	    echo "== $$folder"; \
+	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \
+	done
 
-.PHONY: fix
-fix: python ## apply ruff's automatic fixes and format the code
-	@$(BIN)/ruff check --fix
-	@$(BIN)/ruff format
+.PHONY: mutants
+mutants: python npm browser relays servers ## plant each known bug, and check that a test catches it
+	@$(REPORT_TIME); $(PYTEST) tests/simulation/test_known_bugs.py tests/mutants -n 3 --verbose
 
 .PHONY: sim
 sim: python ## run a long simulation: SEEDS=100000 histories of STEPS=400 steps, PROFILE=, first SEED=
@@ -166,81 +184,6 @@ sim-product: python ## simulate people who use the pages: PLANS=1000, first SEED
 	@echo "== Simulating $(PLANS) plans from seed $(RUN_SEED)"
 	@$(BIN)/python -m tests.product --first $(RUN_SEED) --seeds $(PLANS) --shrink
 
-.PHONY: spec
-spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODELS=, WITHOUT=
-	@test -f "$${TLA2TOOLS:-}" || { echo "Set TLA2TOOLS to the path of tla2tools.jar: see spec/README.md" >&2; exit 1; }
-	@mkdir -p build/spec && cp spec/Keepers.tla build/spec
-	@for model in $(or $(MODELS),$(basename $(notdir $(wildcard spec/*.cfg)))); do \
-	    echo "== Checking spec/$$model.cfg"; \
-	    sed 's/Without = {}/Without = {$(WITHOUT:%="%")}/' spec/$$model.cfg >build/spec/$$model.cfg; \
-	    java -XX:+UseParallelGC -cp "$$TLA2TOOLS" tlc2.TLC -deadlock -metadir build/spec/$$model \
-	        -config $$model.cfg build/spec/Keepers.tla; \
-	done
-
-.PHONY: coverage
-coverage: python ## measure the test coverage of each folder of the core
-	@echo "== Running the tests of the core"
-	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios \
-	    tests/unit/coordination/test_{quota,forced_cluster}.py
-	@for folder in packages/raft-core/src/wraft/core/{_[a-z]*/,}; do \
-	    echo "== $$folder"; \
-	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \
-	done
-
-.PHONY: bench
-bench: python npm browser ## measure writes in browser windows, compared with the browser's own limits
-	@$(BIN)/python -m benchmarks.browser $(BENCH)
-
-.PHONY: bench-docs
-bench-docs: ## run bench in under five minutes and update the documentation; needs an idle machine
-	@$(MAKE) -s bench BENCH="--browser chromium --rounds 5 --seconds 1 --warm-up 2 --no-hidden --write-docs $(BENCH)"
-
-.PHONY: bench-core
-bench-core: python ## benchmark the core; BENCH="--json FILE", "--compare FILE", "--help"
-	@$(BIN)/python -m benchmarks.work
-	@$(BIN)/python -m benchmarks.core $(BENCH)
-
-.PHONY: bench-pyodide
-bench-pyodide: python npm ## run a smaller core benchmark under Pyodide in Node.js
-	@$(BIN)/python -m tools.in_pyodide benchmarks.core --scale 0.2 --longest 10000 $(BENCH)
-
-.PHONY: bench-servers
-bench-servers: python servers ## compare writes on three processes with PySyncObj and etcd; BENCH="--rounds 9", "--help"
-	@$(BIN)/python -m benchmarks.servers $(BENCH)
-
-.PHONY: bench-partner
-bench-partner: python npm browser ## compare a partner's delay, download and memory with Yjs; BENCH="--site OLD NEW", "--help"
-	@$(BIN)/python -m benchmarks.partner $(BENCH)
-
-.PHONY: bench-members
-bench-members: python ## measure connections, messages and CPU time for 3 to 100 members; BENCH="--help"
-	@$(BIN)/python -m benchmarks.members $(BENCH)
-
-.PHONY: bench-introducer
-bench-introducer: python ## compare the introducer's connections, joins and signals with PeerJS's server; BENCH="--help"
-	@$(BIN)/python -m benchmarks.introducer $(BENCH)
-
-.PHONY: bench-keeper
-bench-keeper: python npm browser ## measure a keeper's load and a single window's save latency; BENCH="--postgresql", "--help"
-	@$(BIN)/python -m benchmarks.keeper $(BENCH)
-	@$(BIN)/python -m benchmarks.lone_window
-
-.PHONY: bench-startup
-bench-startup: python npm browser ## measure page startup time, compared with bare Pyodide; BENCH="--megabits 20", "--help"
-	@$(BIN)/python -m benchmarks.startup $(BENCH)
-
-.PHONY: bench-list
-bench-list: python npm browser ## compare opening and editing lists of 5,000 and 10 items; BENCH="--help"
-	@$(BIN)/python -m benchmarks.long_list $(BENCH)
-
-.PHONY: bench-views
-bench-views: python npm browser ## compare a change in a long list in React and in a Python view
-	@$(BIN)/python -m benchmarks.views $(BENCH)
-
-.PHONY: bench-idle
-bench-idle: python npm browser ## measure the resource usage of idle windows; BENCH="--seconds 60"
-	@$(BIN)/python -m benchmarks.idle $(BENCH)
-
 .PHONY: chaos chaos-servers chaos-windows
 chaos: chaos-servers chaos-windows ## run chaos-servers and chaos-windows
 
@@ -252,9 +195,28 @@ chaos-windows: python npm browser ## inject faults into browser windows: MINUTES
 	    $(if $(BROWSERS),--browsers $(BROWSERS)) $(if $(DURABILITY),--durability $(DURABILITY)) \
 	    $(if $(KILLS),--kills $(KILLS)) $(if $(KILLS_OF_ALL),--kills-of-all $(KILLS_OF_ALL)) $(CHAOS)
 
-.PHONY: mutants
-mutants: python npm browser relays servers ## plant each known bug, and check that a test catches it
-	@$(REPORT_TIME); $(PYTEST) tests/simulation/test_known_bugs.py tests/mutants -n 3 --verbose
+.PHONY: spec
+spec: ## check the TLA+ model of keepers: TLA2TOOLS=path/to/tla2tools.jar, MODELS=, WITHOUT=
+	@test -f "$${TLA2TOOLS:-}" || { echo "Set TLA2TOOLS to the path of tla2tools.jar: see spec/README.md" >&2; exit 1; }
+	@mkdir -p build/spec && cp spec/Keepers.tla build/spec
+	@for model in $(or $(MODELS),$(basename $(notdir $(wildcard spec/*.cfg)))); do \
+	    echo "== Checking spec/$$model.cfg"; \
+	    sed 's/Without = {}/Without = {$(WITHOUT:%="%")}/' spec/$$model.cfg >build/spec/$$model.cfg; \
+	    java -XX:+UseParallelGC -cp "$$TLA2TOOLS" tlc2.TLC -deadlock -metadir build/spec/$$model \
+	        -config $$model.cfg build/spec/Keepers.tla; \
+	done
+
+.PHONY: links
+links: python ## check the documentation's external links
+	@$(BIN)/python -m tools.documentation.links
+
+##@ Measure
+
+.PHONY: bench
+bench: python npm $(if $(filter servers,$(NAME)),servers,$(if $(filter members work,$(NAME)),,browser)) ## run a benchmark of benchmarks/README.md: NAME=browser, BENCH="--help"
+	@$(BIN)/python -m benchmarks.$(NAME) $(BENCH)
+
+##@ Maintain
 
 .PHONY: lock
 lock: python ## update the lock files for Python, npm and each page
@@ -273,15 +235,15 @@ lock: python ## update the lock files for Python, npm and each page
 	@cp examples/chat/wraft.lock examples/pyscript/wraft.zip.lock
 	@$(BIN)/python -m tools.visualization build/visualization
 
+.PHONY: app-releases
+app-releases: python ## replace the releases of our apps, which are not deployed, after editing a State
+	@$(BIN)/wraft web release $(filter-out tests/chaos/app,$(PAGES)) --discard 'r*'
+
 .PHONY: dist
 dist: python npm ## build all packages into build/dist, and test them on each installed Python
 	@$(BIN)/python -m tools.dist
 	@echo "== Installing and using each package in environments of its own"
 	@ALL_PYTHONS=1 $(PYTEST) tests/dist -n $(WORKERS)
-
-.PHONY: app-releases
-app-releases: python ## replace the releases of our apps, which are not deployed, after editing a State
-	@$(BIN)/wraft web release $(filter-out tests/chaos/app,$(PAGES)) --discard 'r*'
 
 .PHONY: release
 release: python ## set the version, close the changelog's section, and tag: VERSION=1.2.3

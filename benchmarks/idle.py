@@ -1,4 +1,4 @@
-"""Measures what three open windows cost while nobody does anything: `make bench-idle`."""
+"""Measures what three open windows cost while nobody does anything: `make bench NAME=idle`."""
 
 import argparse
 import asyncio

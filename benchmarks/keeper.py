@@ -23,7 +23,6 @@ from multiprocessing.synchronize import Event
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from benchmarks.introducer.servers import Process
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient, room_key
 from tools.harness.postgresql import Postgresql
@@ -85,6 +84,24 @@ def fill(location: str, lists: int, with_keys: int, entries: int) -> int:
             else "SELECT pg_database_size(current_database())"
         )
     return int(size)
+
+
+class Process:
+    """A running server, on Linux."""
+
+    def __init__(self, number: int, port: int) -> None:
+        self.port = port
+        self._files = Path(f"/proc/{number}")
+
+    def memory(self) -> int:
+        """Return the bytes of memory that the process uses now: its resident set."""
+        pages = int((self._files / "statm").read_text().split()[1])
+        return pages * os.sysconf("SC_PAGE_SIZE")
+
+    def processor_time(self) -> float:
+        """Return the seconds of processor time that it has used."""
+        fields = (self._files / "stat").read_text().rpartition(")")[2].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 @contextlib.contextmanager

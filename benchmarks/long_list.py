@@ -1,4 +1,4 @@
-"""Measures what the length of a todo list costs: `make bench-list`.
+"""Measures what the length of a todo list costs: `make bench NAME=long_list`.
 
 One window has each list. Each round reloads it, and adds, ticks and deletes items. Times end when
 the browser has painted the result. The main thread's processor time also includes what follows

@@ -1,4 +1,4 @@
-"""Compares the cost of one change in a long list in React and in Python: `make bench-views`.
+"""Compares the cost of one change in a long list in React and in Python: `make bench NAME=views`.
 
 The apps are those of `wraft web new`, with the same State. Each is measured as created, and as the
 guides tune it for long lists. The figure is the main thread's processor time for one change.

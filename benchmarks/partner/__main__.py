@@ -1,4 +1,4 @@
-"""Measures how soon a partner sees a new todo item, next to Yjs: `make bench-partner`.
+"""Measures how soon a partner sees a new todo item, next to Yjs: `make bench NAME=partner`.
 
 Each list is open in two windows, its creator's and a guest's, and the lists take turns. A delay
 lasts from submitting the form until the item is in the other window's DOM. The download is

@@ -1,4 +1,4 @@
-"""Measures the start of pages: `python -m benchmarks.startup`, or `make bench-startup`.
+"""Measures the start of pages: `python -m benchmarks.startup`, or `make bench NAME=startup`.
 
 Each round opens every page with a new profile, restarts the browser and opens the page again.
 """

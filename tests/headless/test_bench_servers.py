@@ -1,4 +1,4 @@
-"""A very short run of `make bench-servers`."""
+"""A very short run of `make bench NAME=servers`."""
 
 from pathlib import Path
 
