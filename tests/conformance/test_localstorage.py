@@ -4,7 +4,8 @@ from tests.conformance.outcomes import failure
 from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
 from wraft.core.interfaces import Storage
-from wraft.storage.localstorage import QUOTA, LocalStorage, journal_prefix
+from wraft.storage.indexeddb.unstable import journal_prefix
+from wraft.storage.localstorage import QUOTA, LocalStorage
 from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
 from wraft.testing.conformance import LossyStorageConformance, StorageConformance
 

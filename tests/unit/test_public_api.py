@@ -4,8 +4,11 @@ import re
 import subprocess
 from collections.abc import Iterator
 from functools import cache
+from importlib import import_module
 from itertools import filterfalse
 from symtable import symtable
+
+import pytest
 
 from tools.harness.repository import ROOT
 
@@ -98,3 +101,9 @@ def test_every_dotted_name_and_path_of_ours_resolves() -> None:
         paths += [f"packages/*/src/{path}" for path in inner]
         missing += [(file, path) for path in paths if not any(ROOT.glob(path))]
     assert not missing, "\n".join(map(" names ".join, missing))
+
+
+@pytest.mark.parametrize("name", ["wraft.core", "wraft.node"])
+def test_a_lazy_module_lists_all_its_exports(name: str) -> None:
+    module = import_module(name)
+    assert set(module.__all__) <= set(dir(module))

@@ -66,7 +66,7 @@ json.dumps([found, other.refused])
 """
 TWO_SYNCED_STORES = """
 from wraft.core import StorageError
-from wraft.storage.indexeddb import SyncedRecordStore, synced_name
+from wraft.storage.indexeddb.unstable import SyncedRecordStore, synced_name
 name = synced_name(APP, CLUSTER_NAME, secrets.token_hex(8))
 one, other = SyncedRecordStore(this_browser(), name), SyncedRecordStore(this_browser(), name)
 await one.load()

@@ -5,7 +5,8 @@ from collections.abc import Callable
 
 from tests.fakes.indexeddb import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
 from wraft.core import Journal
-from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name
+from wraft.storage.indexeddb.unstable import synced_name
 from wraft.testing.conformance._waiting import turns
 
 APP = "todo"

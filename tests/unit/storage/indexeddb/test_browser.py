@@ -10,7 +10,8 @@ import pytest
 from tests.fakes.indexeddb import FakeJsError
 from wraft.core import StorageError
 from wraft.core.errors import StorageFailed, StorageFull, UnsupportedVersion
-from wraft.storage.indexeddb import call_each, storage_error, this_browser
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.indexeddb.unstable import call_each, storage_error
 
 
 class Page(ModuleType):

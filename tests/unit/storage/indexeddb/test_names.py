@@ -4,8 +4,9 @@ import pytest
 
 from tests.unit.storage.indexeddb.support import APP, CLUSTER, MEMBER, NAME, SYNCED_NAME
 from wraft.core import InvalidConfig
-from wraft.storage.indexeddb import JOURNAL, SYNCED, journal_name, synced_name
+from wraft.storage.indexeddb import journal_name
 from wraft.storage.indexeddb._journal import check_name, parse_name
+from wraft.storage.indexeddb.unstable import JOURNAL, SYNCED, synced_name
 
 
 def test_a_name_has_app_cluster_member_and_purpose() -> None:

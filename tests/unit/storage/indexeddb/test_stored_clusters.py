@@ -18,8 +18,9 @@ from tests.unit.storage.indexeddb.support import (
 )
 from wraft.core import InvalidConfig, StorageError
 from wraft.core.errors import JournalDamaged
-from wraft.storage.indexeddb import SYNCED, clear, find_member, journal_name, usage
+from wraft.storage.indexeddb import clear, find_member, journal_name, usage
 from wraft.storage.indexeddb._journal import FORMAT, HEAD
+from wraft.storage.indexeddb.unstable import SYNCED
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
 

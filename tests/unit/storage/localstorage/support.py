@@ -5,7 +5,7 @@ from typing import Any, TypeVar
 
 from tests.fakes.indexeddb import FakeJsError
 from tests.fakes.localstorage import FakeArea
-from wraft.storage.localstorage import journal_prefix
+from wraft.storage.indexeddb.unstable import journal_prefix
 from wraft.storage.localstorage._journal import LocalJournal
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
 

@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER
 from wraft.core import InvalidConfig
-from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix
+from wraft.storage.indexeddb.unstable import app_prefix, cluster_prefix, journal_prefix
 from wraft.storage.localstorage._journal import sequence_of
 
 

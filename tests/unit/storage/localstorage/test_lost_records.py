@@ -13,7 +13,7 @@ from tests.waiting import eventually
 from wraft.core import Journal, StorageError
 from wraft.core.errors import StorageFull
 from wraft.core.interfaces import BoundedStorage
-from wraft.storage.indexeddb import SyncedRecordStore, synced_name
+from wraft.storage.indexeddb.unstable import SyncedRecordStore, synced_name
 from wraft.storage.localstorage import LocalStorage
 from wraft.testing.conformance._waiting import turns
 

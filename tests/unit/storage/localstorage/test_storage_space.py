@@ -15,7 +15,8 @@ from tests.unit.storage.localstorage.support import (
     opened,
 )
 from wraft.core.errors import JournalDamaged, StorageFull
-from wraft.storage.localstorage import QUOTA, journal_prefix
+from wraft.storage.indexeddb.unstable import journal_prefix
+from wraft.storage.localstorage import QUOTA
 from wraft.storage.localstorage._journal import is_packed
 from wraft.storage.localstorage._unsynced import UnsyncedJournal
 

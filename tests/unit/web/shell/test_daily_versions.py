@@ -9,7 +9,8 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.waiting import eventually
-from wraft.storage.localstorage import QUOTA, keys_under, usage
+from wraft.storage.localstorage import QUOTA, usage
+from wraft.storage.localstorage.unstable import keys_under
 from wraft.web._shell.model import daily_versions
 from wraft.web._shell.page.urls import parse_fragment
 from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, delete_cluster

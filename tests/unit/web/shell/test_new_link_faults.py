@@ -23,7 +23,7 @@ from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
 from tests.waiting import eventually
 from wraft.core import Admin
 from wraft.core.errors import StateFailed, StorageFailed
-from wraft.storage.indexeddb import BACKUP
+from wraft.storage.indexeddb.unstable import BACKUP
 from wraft.transport.common import Durability, new_key
 from wraft.web._shell.session import presenter
 

@@ -9,8 +9,9 @@ from tests.fakes.localstorage import FakeArea
 from tests.waiting import eventually
 from wraft.core import Journal
 from wraft.core.errors import JournalDamaged
-from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
-from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name
+from wraft.storage.indexeddb.unstable import journal_prefix, synced_name
+from wraft.storage.localstorage import LocalStorage
 from wraft.testing.conformance._waiting import turns
 from wraft.transport.common import Durability, new_key
 from wraft.web._shell.storage.cluster_store import ClusterStore, MemberStorage

@@ -11,6 +11,5 @@ the protocol.
 from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 from wraft.introducer._websocket_server import KeeperError, Server, serve
-from wraft.transport.common.unstable.signalling import PROTOCOL
 
-__all__ = ["PROTOCOL", "IceServers", "KeeperError", "Limits", "Server", "serve"]
+__all__ = ["IceServers", "KeeperError", "Limits", "Server", "serve"]

@@ -26,7 +26,7 @@ from wraft.transport.common.unstable.client_token import (
     Verifier,
     new_token,
 )
-from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient, verifier_of
+from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
 from wraft.transport.tcp._addresses import Addresses
 from wraft.transport.tcp._certificates import anonymous_tls, derive_tls
 from wraft.transport.tcp._control_frames import (
@@ -41,6 +41,7 @@ from wraft.transport.tcp._control_frames import (
     decode_answer,
     encode_hello,
 )
+from wraft.transport.tcp.unstable import verifier_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from wraft.transport.webrtc import IceServer, usable_servers
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc._ice import usable_servers
 
 
 @pytest.mark.parametrize(

@@ -40,7 +40,8 @@ from wraft.node._service.control_socket import LocalConnector, socket_address
 from wraft.node._stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 from wraft.transport.common import AddressReport, new_key
 from wraft.transport.common.unstable.dialing import loopback_address
-from wraft.transport.keeper import KeeperInfo, is_keeper_address
+from wraft.transport.keeper import KeeperInfo
+from wraft.transport.keeper.unstable import is_keeper_address
 from wraft.transport.webrtc.unstable import address_with_token, public_address
 
 

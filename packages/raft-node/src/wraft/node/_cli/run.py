@@ -30,8 +30,8 @@ from wraft.node._member.network import DEFAULT_LISTEN, Network
 from wraft.node._member.state_loader import load_state
 from wraft.node._process import log
 from wraft.node._process.member_process import OPEN_FILES, Settings, run_member
-from wraft.transport.keeper import is_keeper_address
-from wraft.transport.tcp import parse_address
+from wraft.transport.keeper.unstable import is_keeper_address
+from wraft.transport.tcp.unstable import parse_address
 from wraft.transport.webrtc.unstable import is_introducer_address
 
 

@@ -29,15 +29,10 @@ from wraft.transport.common import Durability, new_key, new_member_id
 from wraft.transport.common.unstable.dialing import loopback_address
 from wraft.transport.common.unstable.native import connect_websocket
 from wraft.transport.common.unstable.signalling import PROTOCOL, Rejection, Welcome
-from wraft.transport.webrtc import (
-    TURN_ERRORS,
-    IceServer,
-    IntroducerChanged,
-    IntroducerState,
-    TransportEvent,
-)
+from wraft.transport.webrtc import IceServer, IntroducerChanged, IntroducerState, TransportEvent
 from wraft.transport.webrtc.native import NativeTransport
 from wraft.transport.webrtc.unstable import (
+    TURN_ERRORS,
     address_for_room,
     decode,
     is_broker_address,

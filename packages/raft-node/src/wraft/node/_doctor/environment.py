@@ -75,7 +75,8 @@ def _failures(
 
 async def check_listening(listen: str) -> Finding:
     """Check whether a member could listen on this address now."""
-    from wraft.transport.tcp import Listener, parse_address  # noqa: PLC0415  loads slowly
+    from wraft.transport.tcp import Listener  # noqa: PLC0415  loads slowly
+    from wraft.transport.tcp.unstable import parse_address  # noqa: PLC0415  loads slowly
 
     listener = Listener(parse_address(listen, listen=True), asyncio.Protocol)
     try:

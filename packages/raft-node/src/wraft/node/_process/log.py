@@ -12,7 +12,8 @@ from wraft.core.unstable import printable, term_text
 from wraft.node._member.network import describe_keeper, explain_refusal, for_operator
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
-from wraft.transport.keeper import KeeperChanged, KeeperEvent, is_keeper_address
+from wraft.transport.keeper import KeeperChanged, KeeperEvent
+from wraft.transport.keeper.unstable import is_keeper_address
 from wraft.transport.webrtc.unstable import RETRY_SOON
 
 _NOISY: Final = ("aiortc", "aioice", "websockets", "asyncio", "filelock")

@@ -114,7 +114,7 @@ class Tokens:
         :raises InvalidConfig: an argument is invalid, or `rights` grants nothing
         :raises OperationRefused: the tokens would exceed 64 KiB in total (about 400 tokens)
         """
-        from wraft.transport.tcp import verifier_of  # noqa: PLC0415  loads slowly
+        from wraft.transport.tcp.unstable import verifier_of  # noqa: PLC0415  loads slowly
 
         _check(rights, name, expires)
         text, end = new_token(), monotonic() + _limit(timeout)

@@ -32,7 +32,13 @@ from msgspec import Struct
 from wraft.core import Journal, StorageError
 from wraft.core.errors import JournalDamaged, StorageFull, StorageInUse
 from wraft.storage import indexeddb
-from wraft.storage.indexeddb import Browser, SyncedRecordStore, call_each, synced_name
+from wraft.storage.indexeddb import Browser
+from wraft.storage.indexeddb.unstable import (
+    SyncedRecordStore,
+    call_each,
+    journal_prefix,
+    synced_name,
+)
 from wraft.storage.localstorage import _stored_clusters as stored_clusters
 from wraft.storage.localstorage._area import QUOTA, Area, local_area
 from wraft.storage.localstorage._unsynced import Done, UnsyncedJournal
@@ -80,7 +86,7 @@ class LocalStorage:
         """The id of the member, for `Node`."""
         names = app, cluster_name, node_id
         self._area, self._app, self._cluster_name = area, app, cluster_name
-        self._journal = UnsyncedJournal(area, indexeddb.journal_prefix(*names))
+        self._journal = UnsyncedJournal(area, journal_prefix(*names))
         self._synced = SyncedRecordStore(browser, synced_name(*names), on_lost=self._on_lost)
         self._cleanup = ExitStack()
         self._lost = on_lost

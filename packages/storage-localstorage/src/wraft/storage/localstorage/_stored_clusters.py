@@ -10,7 +10,14 @@ from typing import Any
 from wraft.core import StorageError
 from wraft.core.errors import StorageInUse
 from wraft.storage import indexeddb
-from wraft.storage.indexeddb import Browser, app_prefix, cluster_prefix, journal_prefix, only_member
+from wraft.storage.indexeddb import Browser
+from wraft.storage.indexeddb.unstable import (
+    SYNCED,
+    app_prefix,
+    cluster_prefix,
+    journal_prefix,
+    only_member,
+)
 from wraft.storage.localstorage._area import QUOTA, Area, code_units, keys_under
 from wraft.storage.localstorage._journal import CHECKPOINT, OWNER, record_name, sequence_of
 
@@ -48,7 +55,7 @@ async def find_member(area: Area, browser: Browser, app: str, cluster_name: str)
     :raises JournalDamaged: there are several
     """
     # A crash may have lost the whole journal, and left only the synced record.
-    synced = await indexeddb.find_member(browser, app, cluster_name, indexeddb.SYNCED)
+    synced = await indexeddb.find_member(browser, app, cluster_name, SYNCED)
     members = {synced, *clusters(area, app).get(cluster_name, ())}
     return only_member(app, sorted(filter(None, members)))
 

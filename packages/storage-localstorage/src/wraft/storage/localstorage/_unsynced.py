@@ -19,7 +19,7 @@ from typing import Any, Final
 
 from wraft.core import StorageError
 from wraft.core.errors import StorageFull
-from wraft.storage.indexeddb import storage_error
+from wraft.storage.indexeddb.unstable import storage_error
 from wraft.storage.localstorage._area import QUOTA, Area
 from wraft.storage.localstorage._journal import (
     CHECKPOINT,

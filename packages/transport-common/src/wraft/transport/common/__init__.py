@@ -25,7 +25,7 @@ from wraft.transport.common.unstable.events import (
     PeerStats,
     SupersededBy,
 )
-from wraft.transport.common.unstable.member_id import is_member_name, new_member_id
+from wraft.transport.common.unstable.member_id import new_member_id
 from wraft.transport.common.unstable.peer_protocol import ConnectionSettings
 
 __all__ = [
@@ -47,7 +47,6 @@ __all__ = [
     "SupersededBy",
     "ViewKey",
     "cluster_name",
-    "is_member_name",
     "new_key",
     "new_member_id",
 ]

@@ -3,13 +3,7 @@
 A process uses `native.NativeKeeperTransport`, and a page `browser.BrowserKeeperTransport`.
 """
 
-from wraft.transport.keeper._connection import (
-    KeeperChanged,
-    KeeperEvent,
-    KeeperInfo,
-    Token,
-    is_keeper_address,
-)
+from wraft.transport.keeper._connection import KeeperChanged, KeeperEvent, KeeperInfo, Token
 from wraft.transport.keeper._following import SourceStatus, follow
 from wraft.transport.keeper._platform import Unsupported
 from wraft.transport.keeper._sealing import view_key_of
@@ -25,6 +19,5 @@ __all__ = [
     "Token",
     "Unsupported",
     "follow",
-    "is_keeper_address",
     "view_key_of",
 ]

@@ -3,21 +3,10 @@
 The members find each other by their addresses and need no introducer.
 """
 
-from wraft.transport.tcp._addresses import parse_address
 from wraft.transport.tcp._client import NoMemberFound, TcpClient
 from wraft.transport.tcp._client_connection import ClientConnection
-from wraft.transport.tcp._control_frames import verifier_of
 from wraft.transport.tcp._listener import Listener
 from wraft.transport.tcp._peers import TcpEvent
 from wraft.transport.tcp._transport import TcpTransport
 
-__all__ = [
-    "ClientConnection",
-    "Listener",
-    "NoMemberFound",
-    "TcpClient",
-    "TcpEvent",
-    "TcpTransport",
-    "parse_address",
-    "verifier_of",
-]
+__all__ = ["ClientConnection", "Listener", "NoMemberFound", "TcpClient", "TcpEvent", "TcpTransport"]

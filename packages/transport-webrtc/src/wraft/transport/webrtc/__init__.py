@@ -16,10 +16,9 @@ from wraft.transport.webrtc._events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc._ice import TURN_ERRORS, NetworkPath, usable_servers
+from wraft.transport.webrtc._ice import NetworkPath
 
 __all__ = [
-    "TURN_ERRORS",
     "IceServer",
     "IntroducerChanged",
     "IntroducerRejected",
@@ -31,5 +30,4 @@ __all__ = [
     "PeerLeft",
     "SignalIgnored",
     "TransportEvent",
-    "usable_servers",
 ]

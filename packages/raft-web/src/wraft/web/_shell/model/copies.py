@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 from wraft.core import StorageError, prepare_bootstrap
 from wraft.core.errors import StorageFull, Superseded
-from wraft.storage.localstorage import keys_under
+from wraft.storage.localstorage.unstable import keys_under
 from wraft.transport.common import new_key, new_member_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
 from wraft.web._shell.model.identity import make_owner

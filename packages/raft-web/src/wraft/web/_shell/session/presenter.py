@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from wraft.core import is_keeper
 from wraft.core.errors import MissingRelease, StorageFull, StorageInUse
 from wraft.core.recovery import force_new_cluster
-from wraft.storage.localstorage import free_space
+from wraft.storage.localstorage.unstable import free_space
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch

@@ -29,8 +29,10 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
 from wraft.core.unstable import CLOSED, Contents
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb import BACKUP, JOURNAL, SYNCED, Browser, IndexedDbStorage
-from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, keys_under, usage
+from wraft.storage.indexeddb import Browser, IndexedDbStorage
+from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, cluster_prefix, journal_prefix
+from wraft.storage.localstorage import Area, LocalStorage, usage
+from wraft.storage.localstorage.unstable import find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
 from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
 
@@ -117,7 +119,7 @@ class ClusterStore:
         :raises StorageError: there are several members or modes, or the browser refuses
         """
         if self.durability is Durability.BROWSER:
-            return await localstorage.find_member(self.area, self.browser, self.app, self.name)
+            return await find_member(self.area, self.browser, self.app, self.name)
         if self.name in localstorage.clusters(self.area, self.app):
             raise JournalDamaged("The cluster stores its data on disk, but local storage has some.")
         return await indexeddb.find_member(self.browser, self.app, self.name)
@@ -258,7 +260,7 @@ class ClusterStore:
 
     @asynccontextmanager
     async def _backup(self) -> AsyncIterator[tuple[IndexedDbStorage, bytes | None]]:
-        name = indexeddb.journal_prefix(self.app, self.name, self.name) + BACKUP
+        name = journal_prefix(self.app, self.name, self.name) + BACKUP
         storage = IndexedDbStorage(self.browser, name, purpose=BACKUP)
         try:
             yield storage, (await storage.load()).checkpoint
