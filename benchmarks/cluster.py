@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 import anyio
 
-from wraft.core import Call, Config, Node, Role
+from wraft.core import Call, Config, Environment, Node, Role
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
@@ -39,8 +39,7 @@ async def three_members(config: Config, clock: Callable[[], float]) -> AsyncIter
                     transport=network.transport(),
                     config=config,
                     bootstrap=name == IDS[0],
-                    rng=Random(position),
-                    clock=clock,
+                    environment=Environment(rng=Random(position), clock=clock),
                 )
             )
             for position, name in enumerate(IDS)

@@ -18,7 +18,7 @@ from typing import Any, NoReturn
 
 import pytest
 
-from wraft.core import Node
+from wraft.core import Environment
 
 _ITERATION = 1e-4
 """Seconds per iteration of the loop, so that timers also fire while a task polls with sleep(0)."""
@@ -33,7 +33,7 @@ _REAL_TIME_ONLY = (
     "asyncio.AbstractEventLoop.create_unix_connection",
     "asyncio.AbstractEventLoop.create_unix_server",
 )
-_WITH_DEFAULT_CLOCKS = (Node,)
+_WITH_DEFAULT_CLOCKS = (Environment,)
 """Their default arguments were bound on import, so patching ``time`` does not reach them."""
 
 

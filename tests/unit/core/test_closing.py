@@ -9,7 +9,7 @@ import pytest
 from tests.unit.core.cluster import node_with
 from tests.unit.core.test_keepers import CONFIG
 from tests.waiting import eventually
-from wraft.core import Context, Node, NoLeader, OperationRefused
+from wraft.core import Context, Environment, Node, NoLeader, OperationRefused
 from wraft.core._types import CLOSED
 from wraft.core.errors import StorageFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -32,7 +32,12 @@ class World:
 
     async def start(self, name: str, **options: Any) -> Node[Notes]:
         node: Node[Notes] = node_with(
-            Notes(), name, self.network, config=CONFIG, wall_clock=lambda: 1e9 + self.now, **options
+            Notes(),
+            name,
+            self.network,
+            config=CONFIG,
+            environment=Environment(wall_clock=lambda: 1e9 + self.now),
+            **options,
         )
         return await self.stack.enter_async_context(node)
 

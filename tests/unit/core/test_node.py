@@ -12,7 +12,7 @@ import pytest
 from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
-from wraft.core import Config, Node, NodeId, Role
+from wraft.core import Config, Environment, Node, NodeId, Role
 from wraft.core.errors import (
     InvalidConfig,
     JournalDamaged,
@@ -71,8 +71,7 @@ async def no_task_is_left() -> AsyncIterator[None]:
         ({"config": {}}, "config is {}, but must be a Config"),
         ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),
         ({"queue": 5}, "queue is 5, but must be an object with items"),
-        ({"rng": 5}, "rng is 5, but must be a random.Random"),
-        ({"clock": 5.0}, "clock is 5.0, but must be a function"),
+        ({"environment": {}}, "environment is {}, but must be an Environment"),
     ],
 )
 async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str) -> None:
@@ -83,6 +82,13 @@ async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str
     }
     with pytest.raises(InvalidConfig, match=error):
         Node(KeyValue(), **(right | arguments))
+
+
+@pytest.mark.parametrize("name", ["rng", "clock", "wall_clock", "applying"])
+async def test_a_wrong_environment_is_refused(name: str) -> None:
+    arguments: dict[str, Any] = {name: 5}
+    with pytest.raises(InvalidConfig, match=f"{name} is 5, but must be a"):
+        Environment(**arguments)
 
 
 @pytest.mark.parametrize(

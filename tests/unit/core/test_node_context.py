@@ -1,5 +1,7 @@
 """A cluster gives each command the same sender, time and random numbers on all members."""
 
+import time
+from collections.abc import Callable
 from contextlib import AsyncExitStack
 from typing import Any, assert_type
 from unittest.mock import Mock
@@ -11,7 +13,7 @@ from msgspec import Struct
 from tests.unit.core.cluster import QUICK, A, B, C, node_with
 from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
-from wraft.core import CommandFailed, Context, InvalidConfig, Node, Refused, command
+from wraft.core import CommandFailed, Context, Environment, InvalidConfig, Node, Refused, command
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import MalformedMessage
@@ -22,8 +24,11 @@ pytestmark = pytest.mark.anyio
 NOON = 1.8e9
 
 
-def member(name: str = A, now: float = NOON, **options: Any) -> Node[Any]:
-    return node_with(Table(), name, bootstrap=name == A, wall_clock=lambda: now, **options)
+def member(
+    name: str = A, now: float = NOON, clock: Callable[[], float] | None = None, **options: Any
+) -> Node[Any]:
+    environment = Environment(clock=clock or time.monotonic, wall_clock=lambda: now)
+    return node_with(Table(), name, bootstrap=name == A, environment=environment, **options)
 
 
 @pytest.mark.slow

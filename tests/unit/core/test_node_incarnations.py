@@ -8,7 +8,7 @@ import pytest
 from tests.unit.core.cluster import A, Member, items, node_with
 from tests.unit.core.storages import LossyStorage
 from tests.waiting import eventually
-from wraft.core import NodeId
+from wraft.core import Environment, NodeId
 from wraft.core._journal.records import restore
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Superseded
@@ -49,7 +49,13 @@ class Fencing(MemoryTransport):
 
 
 def member(transport: MemoryTransport, storage: MemoryStorage, rng: Random | None = None) -> Member:
-    return node_with(KeyValue(), storage=storage, transport=transport, bootstrap=True, rng=rng)
+    return node_with(
+        KeyValue(),
+        storage=storage,
+        transport=transport,
+        bootstrap=True,
+        environment=Environment(rng=rng),
+    )
 
 
 def stored_incarnation(storage: MemoryStorage) -> Incarnation:

@@ -20,7 +20,7 @@ import pytest
 
 from wraft.coordination import Coordination
 from wraft.coordination._state import commands, queries
-from wraft.core import Config, Node, Role
+from wraft.core import Config, Environment, Node, Role
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.raft import Raft
 from wraft.core._state_machine.sessions import SessionCommands
@@ -145,8 +145,9 @@ class Cluster:
                 transport=transport,
                 config=CONFIG,
                 bootstrap=name == MEMBERS[0],
-                rng=Random(f"{name} {self.count}"),
-                clock=asyncio.get_running_loop().time,
+                environment=Environment(
+                    rng=Random(f"{name} {self.count}"), clock=asyncio.get_running_loop().time
+                ),
             )
             await self.stack.enter_async_context(node)
             owner: Any = SimpleNamespace(

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from wraft.core._determinism import StateChecks
     from wraft.core._driver.durable_queue import QueuedCommand
     from wraft.core._journal.startup import prepare_bootstrap
-    from wraft.core._node import BlockingNode, Node
+    from wraft.core._node import BlockingNode, Environment, Node
     from wraft.core._viewer import Viewer
     from wraft.core._wire.decoding import MsgpackDecoder
     from wraft.core.status import Status
@@ -69,6 +69,7 @@ __all__ = [
     "CommandFailed",
     "Config",
     "Context",
+    "Environment",
     "InvalidConfig",
     "Journal",
     "MsgpackDecoder",

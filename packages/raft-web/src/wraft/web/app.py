@@ -285,7 +285,7 @@ class PageOptions(NamedTuple):
         banner disappears.
     :param viewable: offer a view-only link. The page must then need only a `Room`.
     :param keeps_refused: see `wraft.web.App`
-    :param checks: see `wraft.core.Node`. `wraft web dev` sets it.
+    :param checks: see `wraft.core.Environment`. `wraft web dev` sets it.
     """
 
     missing_items: MissingItems | None = None

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Self
 
 from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, Node, NodeId, Status, Storage, Transport
+from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
 from wraft.core.errors import Removed
 from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
@@ -100,7 +100,7 @@ class Member(Generic[S_co]):
     :param on_event: called with each transport event. Must not raise
     :param metrics: a `wraft.node.Metrics` for Prometheus. Each member needs its own
     :param checks: detects nondeterminism in `state`. This is slow, so use it only in tests
-    :param wall_clock: see `wraft.core.Node`
+    :param wall_clock: see `wraft.core.Environment`
     :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two arguments conflict
     :raises ValueError: the address of an introducer or a keeper is malformed
@@ -211,11 +211,11 @@ class Member(Generic[S_co]):
                 storage=storage,
                 transport=self.transport,
                 config=config,
-                applying=applying,
                 keep_corrupt=keep_corrupt,
                 snapshot_on_exit=is_stored,
-                checks=self._checks,
-                wall_clock=self._wall_clock,
+                environment=Environment(
+                    wall_clock=self._wall_clock, applying=applying, checks=self._checks
+                ),
             )
             if self._metrics is not None:
                 self._metrics.observe(self.node)

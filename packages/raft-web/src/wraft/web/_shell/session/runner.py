@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import Config, Node, name_of
+from wraft.core import Config, Environment, Node, name_of
 from wraft.core.errors import StorageFailed, StorageInUse, Superseded
 from wraft.storage.localstorage import LocalStorage
 from wraft.transport.common import CombinedTransport, Kind, new_member_id
@@ -150,7 +150,7 @@ class MemberRunner:
                 store, document.window.sessionStorage, self._on_fragile_changes
             ),
             keep_corrupt=lambda _: self._copies.keep_corrupt(node.contents),
-            checks=page.options.checks,
+            environment=Environment(checks=page.options.checks),
         )
         internals = Internals(
             node,
