@@ -12,6 +12,7 @@ extensions = [
     "sphinx.ext.autodoc",
     "tools.documentation.command_lines",
     "tools.documentation.navigation",
+    "tools.documentation.references",
     "tools.documentation.site_builder",
 ]
 root_doc = "docs/index"

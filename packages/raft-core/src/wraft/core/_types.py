@@ -117,7 +117,7 @@ def name_of(node_id: NodeId) -> str:
     A name outlives the member's storage. The id of a named member is the name, a hyphen and 8
     random hexadecimal digits, like "db1-9c81d2e0". A member that loses its storage restarts with
     the same name and a new id, and the leader lets it replace the old member once that is gone
-    (``_consensus.membership.automatic``).
+    (``Config.replacement_timeout``).
     """
     match = _NAMED.fullmatch(node_id)
     return "" if match is None else match[1]

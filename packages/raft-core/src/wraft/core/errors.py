@@ -50,7 +50,7 @@ class InvalidState(RaftError, TypeError):
 class NondeterminismError(RaftError, AssertionError):
     """The replicas of a State would differ. The message names the line or field, and the fix.
 
-    Raised only by ``determinism.StateChecks``, in tests and in ``wraft web dev``.
+    Raised only by ``StateChecks``, in tests and in ``wraft web dev``.
     """
 
 
@@ -138,7 +138,7 @@ class ClusterVersionTooLow(RaftError):
 class StateFailed(RaftError):
     """This member cannot apply an entry or a snapshot, so its state is stale.
 
-    Either a newer program wrote it, or ``State.apply`` ran out of memory or stack. The member still
+    Either a newer program wrote it, or a command ran out of memory or stack. The member still
     stores entries, votes and accepts proposals, but serves no reads. Read from another member, and
     restart this one with the newest program to continue where it stopped.
 

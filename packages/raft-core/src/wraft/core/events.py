@@ -66,7 +66,7 @@ class PeerIncompatible(Struct, frozen=True):
 
 
 class NameShared(Struct, frozen=True):
-    """``peer`` is running under the same name as this member (``types.name_of``).
+    """``peer`` is running under the same name as this member (``name_of``).
 
     If either is offline for a while, the other may permanently replace it in the cluster.
     """

@@ -1,4 +1,4 @@
-"""Conformance tests for ``interfaces.State``."""
+"""Conformance tests for ``State``."""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress

@@ -1,4 +1,4 @@
-"""Conformance tests for ``interfaces.Storage``, including storages that lose records in a crash."""
+"""Conformance tests for ``Storage``, including storages that lose records in a crash."""
 
 import threading
 from collections.abc import Callable, Sequence
@@ -345,7 +345,7 @@ class StorageConformance:
 class LossyStorageConformance(StorageConformance):
     """The suite for a lossy storage, which writes to a fast place and a safe place.
 
-    See ``interfaces.Journal`` and ``docs/explanation/durability.md``. This suite includes all of
+    See ``Journal`` and ``docs/explanation/durability.md``. This suite includes all of
     ``StorageConformance``, and its ``crash`` must lose nothing. It uses the two hooks below to
     simulate a crash in which the fast place loses its newest writes.
     """

@@ -1,4 +1,4 @@
-"""Conformance tests for ``interfaces.Transport``."""
+"""Conformance tests for ``Transport``."""
 
 import threading
 from collections.abc import Sequence

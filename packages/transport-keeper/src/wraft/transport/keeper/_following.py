@@ -77,7 +77,7 @@ async def follow(
 
     :param viewer: a new viewer that nothing else feeds
     :param urls: the addresses of the keepers
-    :param platform: a `native.NativePlatform` or a `browser.BrowserPlatform`
+    :param platform: a `NativePlatform` or a `BrowserPlatform`
     :param report: called with each new status; must not raise
     :param token: see `KeeperTransport`
     :raises ValueError: an address is malformed

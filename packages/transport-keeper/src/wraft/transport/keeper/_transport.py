@@ -140,7 +140,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         mesh.start(node_id)
 
     def send(self, peer: str, payload: bytes) -> bool:
-        """Send a message to a keeper, or relay it to a member. See `MemberTransport.send`."""
+        """Send a message to a keeper, or relay it to a member. See `Transport.send`."""
         if self._mesh is not None and is_keeper(peer) and len(payload) <= self.max_payload:
             return self._mesh.send_to_keeper(peer, payload)
         return super().send(peer, payload)

@@ -82,7 +82,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     ) -> None:
         """Start listening, and connect to the other members in the background.
 
-        :param node_id: this member's id, see `wraft.transport.common.unstable.member_id`
+        :param node_id: this member's id, see `wraft.transport.common.new_member_id`
         :param deliver: called with the sender and the payload of each message
         :param peers_changed: called with the connected peers after each change
         :raises RuntimeError: it was called before.

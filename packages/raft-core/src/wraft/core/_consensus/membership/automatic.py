@@ -24,7 +24,7 @@ An operator's choice takes precedence: a role set by ``Admin.change_members`` st
 sets a target size, except that such a voter is still replaced if it is gone. While a window votes
 by an operator's choice, other windows may also vote alongside processes.
 
-A member that has lost its storage restarts with the same name and a new id (``types.name_of``). It
+A member that has lost its storage restarts with the same name and a new id (``name_of``). It
 never reuses the old id, because it could then vote twice in a term, or lack entries that it had
 acknowledged. Instead it catches up as a learner, and then a single change swaps the two ids. The
 old id gets a tombstone, so it never votes again.

@@ -235,7 +235,7 @@ def identify_member(window: Any, stored: str | None) -> str:
     """Return the id of this window's member: the stored one, or a new one with the window's name.
 
     The browser keeps `window.name` until the window is closed, even if it deletes the storage. A
-    member that rejoins therefore has the lost one's name and replaces it (`core.types.name_of`).
+    member that rejoins therefore has the lost one's name and replaces it (`wraft.core.name_of`).
 
     The window can also navigate to another origin, which has its own storage. The first origin's
     member is not lost in that case, so its name does not apply there. If another page has named
