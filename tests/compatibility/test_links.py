@@ -8,8 +8,7 @@ import msgspec
 from tests.compatibility.kept import kept
 from tests.unit.transport.webrtc.signalling.recorded_client import RecordedClient, Sent
 from wraft.introducer import _frames as frames
-from wraft.transport.common.unstable import framing
-from wraft.transport.common.unstable.cluster_key import room_id
+from wraft.transport.common.unstable import framing, room_id
 from wraft.transport.common.unstable.peer_protocol import Handshake
 from wraft.transport.common.unstable.signalling import ServerFrame
 from wraft.transport.webrtc import SignalIgnored

@@ -18,7 +18,7 @@ from wraft.core import Storage
 from wraft.node import Client
 from wraft.node._errors import ExitCode
 from wraft.node._service.messages import PAGE_BYTES
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 
 pytestmark = [only_tcp, pytest.mark.slow]
 

@@ -255,7 +255,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "members store the secret as their key",
         "test_no_file_of_a_member_has_the_secret",
-        "transport/common/unstable/client_token.py",
+        "transport/common/_client_token.py",
         'hmac.digest(secret, b"Server Key", "sha256")',
         "secret",
     ),
@@ -269,7 +269,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the stored key of a token opens a connection",
         "test_what_members_store_is_no_token_and_a_stranger_learns_nothing",
-        "transport/common/unstable/client_token.py",
+        "transport/common/_client_token.py",
         'b"Client Key"',
         'b"Server Key"',
     ),
@@ -297,7 +297,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the log contains the key that signs for a token",
         "test_who_poses_as_the_cluster_with_its_log_does_not_get_the_token",
-        "transport/common/unstable/client_token.py",
+        "transport/common/_client_token.py",
         'b"Server Key"',
         'b"Client Key"',
     ),
@@ -334,7 +334,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member changes its key beside a keeper",
         "test_a_kept_key_cannot_be_one_of_two",
-        "transport/common/unstable/cluster_key.py",
+        "transport/common/_cluster_key.py",
         "Kind.KEPT in map(kind_of, keys):",
         "kind_of(keys[0]) != kind_of(keys[1]):",
     ),

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, TypeVar
 from tests.product.oracle import BrokenPromise, Row, claims_server, rows_of, saved_facts
 from tests.product.world import Connectivity, Element, ScriptedDevice
 from wraft.transport.common import Durability
-from wraft.transport.common.unstable.cluster_key import durability_of
+from wraft.transport.common.unstable import durability_of
 
 if TYPE_CHECKING:
     from tests.product.story import Story

@@ -40,7 +40,7 @@ from wraft.core import Viewer
 from wraft.core.memory import MemoryStorage
 from wraft.keeper._sqlite import FILE_NAME
 from wraft.transport.common import Kind
-from wraft.transport.common.unstable.cluster_key import kind_of
+from wraft.transport.common.unstable import kind_of
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper._frames import room_of
 from wraft.transport.keeper.native import NativePlatform

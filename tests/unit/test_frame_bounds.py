@@ -53,7 +53,7 @@ FRAME_MODULES: dict[str, set[str]] = {
 """The modules that define those frames, and their other structs."""
 
 OTHER_DECODERS = {
-    "wraft.transport.common.unstable.decoding": "defines the decoder",
+    "wraft.transport.common._decoding": "defines the decoder",
     "wraft.transport.common.unstable.framing": "inside TLS, DTLS or AES-GCM with a member",
     "wraft.transport.webrtc._mqtt.room": "inside AES-GCM",
     "wraft.transport.webrtc._ice": "the browser's statistics",

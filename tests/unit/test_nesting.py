@@ -19,7 +19,7 @@ from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core._wire.messages import StateVersions, decode_versions
 from wraft.core.errors import UnsupportedVersion
 from wraft.core.keyvalue import KeyValue
-from wraft.transport.common.unstable import decoding as json_decoding
+from wraft.transport.common import _decoding as json_decoding
 from wraft.transport.common.unstable import framing
 from wraft.transport.webrtc._mqtt import room
 from wraft.transport.webrtc._signalling import frames

@@ -56,6 +56,11 @@ def names_in(module: str) -> set[str]:
     return set(symtable(source, module, "exec").get_identifiers())
 
 
+def is_public_package(name: str) -> bool:
+    is_package = MODULES[name].name == "__init__.py"
+    return is_package and not re.match(PRIVATE, name) and "__all__" in names_in(name)
+
+
 def test_the_reference_lists_exactly_the_modules_that_look_public() -> None:
     table = (ROOT / "docs/reference/api/index.md").read_text().partition("## Public modules")[2]
     listed = {"wraft.__main__", "wraft.testing.__main__", "wraft.cli", "wraft.keeper"}  # programs
@@ -107,3 +112,10 @@ def test_every_dotted_name_and_path_of_ours_resolves() -> None:
 def test_a_lazy_module_lists_all_its_exports(name: str) -> None:
     module = import_module(name)
     assert set(module.__all__) <= set(dir(module))
+
+
+@pytest.mark.parametrize("name", [name for name in MODULES if is_public_package(name)])
+def test_no_export_is_defined_in_an_unstable_module(name: str) -> None:
+    module = import_module(name)
+    origins = {one: getattr(getattr(module, one), "__module__", "") for one in module.__all__}
+    assert {one: origin for one, origin in origins.items() if "unstable" in origin} == {}

@@ -19,7 +19,7 @@ from tests.unit.introducer.simulated_server import (
     signal,
 )
 from wraft.introducer._frames import GOING_AWAY, LEFT
-from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.common.unstable import IceServer
 
 
 @pytest.fixture

@@ -27,7 +27,7 @@ from wraft.node._errors import RequestFailed
 from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node._service import client_server, tokens
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 from wraft.transport.tcp import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock

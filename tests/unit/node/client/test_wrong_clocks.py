@@ -16,7 +16,7 @@ from wraft.node._client.command_connection import CommandConnection
 from wraft.node._doctor.finding import examine_report
 from wraft.node._member.requests import GetStatus, ListTokens
 from wraft.node._service.rights import Caller
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = pytest.mark.real_clock

@@ -20,7 +20,7 @@ from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member, Metrics
 from wraft.node._data_directory import default_name
 from wraft.testing.conformance._waiting import until
 from wraft.transport.common import new_member_id
-from wraft.transport.common.unstable.member_id import is_member_name
+from wraft.transport.common.unstable import is_member_name
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"

@@ -10,7 +10,7 @@ from tests.unit.coordination.client.members import member
 from tests.unit.node.service.test_rights import WORKER, program
 from wraft.coordination import Cluster
 from wraft.node import ALL_RIGHTS, Rights, Tokens
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 
 
 @pytest.mark.parametrize("rights", [WORKER, ALL_RIGHTS])

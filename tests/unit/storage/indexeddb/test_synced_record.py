@@ -9,7 +9,8 @@ from tests.unit.storage.indexeddb.support import SYNCED_NAME, Answers, settled
 from wraft.core import StorageError
 from wraft.core.errors import JournalDamaged
 from wraft.storage.indexeddb._journal import Checkpoint, Records, encode_block
-from wraft.storage.indexeddb.unstable import SyncedData, SyncedRecordStore
+from wraft.storage.indexeddb._storage import SyncedData
+from wraft.storage.indexeddb.unstable import SyncedRecordStore
 
 
 async def loaded(databases: FakeIndexedDb) -> SyncedData:

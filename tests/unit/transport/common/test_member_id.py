@@ -4,7 +4,7 @@ import pytest
 
 from wraft.core import name_of
 from wraft.transport.common import new_member_id
-from wraft.transport.common.unstable.member_id import is_member_id, is_member_name
+from wraft.transport.common.unstable import is_member_id, is_member_name
 
 
 @pytest.mark.parametrize("name", ["", "db1", "a-b-12345678", "x" * 32])

@@ -6,7 +6,7 @@ import pytest
 
 from wraft.cli.unstable.options import hide_secrets
 from wraft.transport.common import InvalidInvitationError, ViewKey
-from wraft.transport.common.unstable.cluster_key import parse_invitation, room_id
+from wraft.transport.common.unstable import parse_invitation, room_id
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper._frames import room_of
 from wraft.transport.keeper._sealing import signer_of

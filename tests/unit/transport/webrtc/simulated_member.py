@@ -9,7 +9,7 @@ from typing import TypeVar
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
 from wraft.transport.common import ConnectionSettings, LossReason, PeerLost, SupersededBy
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks
 from wraft.transport.common.unstable.fencing import IncarnationHistory
 from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc._mesh.mesh import Mesh

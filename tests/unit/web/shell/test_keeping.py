@@ -15,7 +15,7 @@ from tests.unit.web.shell.test_new_link import has_total, make_link, meet
 from wraft.core import Status
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Kind
-from wraft.transport.common.unstable.cluster_key import kind_of, parse_invitation
+from wraft.transport.common.unstable import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind

@@ -16,8 +16,8 @@ from wraft.core._types import CLOSED
 from wraft.core.errors import StorageError, StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.storage import localstorage
-from wraft.transport.common import Durability, Kind, new_key
-from wraft.transport.common.unstable.cluster_key import cluster_name, durability_of
+from wraft.transport.common import Durability, Kind, cluster_name, new_key
+from wraft.transport.common.unstable import durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import lost_majority
 from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation

@@ -15,7 +15,7 @@ from tests.waiting import eventually
 from wraft.core.errors import StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
-from wraft.transport.common.unstable.cluster_key import parse_invitation
+from wraft.transport.common.unstable import parse_invitation
 
 
 @pytest.fixture

@@ -14,8 +14,7 @@ import msgspec
 from msgspec import Raw, Struct
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.decoding import Count, is_too_deep
-from wraft.transport.common.unstable.member_id import is_member_id
+from wraft.transport.common.unstable import Count, is_member_id, is_too_deep
 from wraft.transport.common.unstable.signalling import PROTOCOL, ServerFrame
 
 MAX_BODY_DEPTH = 16

@@ -37,8 +37,8 @@ from wraft.introducer._limits import (
     token_cost,
 )
 from wraft.introducer._metrics import Counts, Metrics
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.signalling import (
-    IceServer,
     Joined,
     Left,
     NewIceServers,

@@ -101,7 +101,6 @@ if TYPE_CHECKING:
         decode_any_message,
         decode_header,
         decode_keeper_message,
-        decode_message,
         encode_header,
         encode_message,
     )
@@ -145,7 +144,6 @@ else:
             "decode_any_message",
             "decode_header",
             "decode_keeper_message",
-            "decode_message",
             "encode_header",
             "encode_message",
         ],

@@ -19,7 +19,7 @@ from tests.unit.transport.tcp.clients.test_token_handshake import (
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected
 from tests.waiting import eventually
-from wraft.transport.common.unstable.client_token import Admission, Verdict
+from wraft.transport.common.unstable import Admission, Verdict
 from wraft.transport.common.unstable.framing import split
 from wraft.transport.common.unstable.time_share import TimeShare
 from wraft.transport.tcp import ClientConnection, TcpClient

@@ -19,13 +19,7 @@ from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
 from tests.unit.transport.tcp.test_man_in_the_middle import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.transport.common.unstable.client_token import (
-    Admission,
-    ClientToken,
-    Verdict,
-    Verifier,
-    new_token,
-)
+from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
 from wraft.transport.tcp._addresses import Addresses
 from wraft.transport.tcp._certificates import anonymous_tls, derive_tls

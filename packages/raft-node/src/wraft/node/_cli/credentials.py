@@ -25,7 +25,7 @@ from wraft.node._data_directory import write_file
 from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node._service.rights import Rights
 from wraft.transport.common import Kind, new_key
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 
 
 def _out_option(reader: str) -> Decorator:

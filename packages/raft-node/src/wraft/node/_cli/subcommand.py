@@ -18,9 +18,12 @@ from wraft.node._client.client import Client, Connector, connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import InvalidInvitationError
-from wraft.transport.common.unstable.client_token import ClientToken
-from wraft.transport.common.unstable.cluster_key import parse_keys
-from wraft.transport.common.unstable.member_id import NAME_DESCRIPTION, is_member_name
+from wraft.transport.common.unstable import (
+    NAME_DESCRIPTION,
+    ClientToken,
+    is_member_name,
+    parse_keys,
+)
 
 EXIT_CODES: Final = (
     "Exit codes: 0 success; 1 refused or failed, nothing was changed; 2 usage error; 3 no member "

@@ -66,7 +66,7 @@ from wraft.node._service.messages import (
     digest_of,
     encode,
 )
-from wraft.transport.common.unstable.client_token import ClientToken
+from wraft.transport.common.unstable import ClientToken
 from wraft.transport.common.unstable.dialing import retry_delay
 
 C = TypeVar("C")

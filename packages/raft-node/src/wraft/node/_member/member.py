@@ -44,8 +44,7 @@ from wraft.node._service.tokens import Tokens
 from wraft.node._stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import cluster_name, new_member_id
-from wraft.transport.common.unstable.cluster_key import kind_of, parse_keys
-from wraft.transport.common.unstable.member_id import NAME_DESCRIPTION, is_member_name
+from wraft.transport.common.unstable import NAME_DESCRIPTION, is_member_name, kind_of, parse_keys
 
 if TYPE_CHECKING:
     from wraft.core import StateChecks

@@ -13,7 +13,7 @@ import msgspec
 
 from wraft.core import InvalidConfig, NodeId, Transport
 from wraft.transport.common import AddressReport, CombinedTransport
-from wraft.transport.common.unstable.combined import PartTransport
+from wraft.transport.common.unstable import PartTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
 from wraft.transport.webrtc import TransportEvent
 

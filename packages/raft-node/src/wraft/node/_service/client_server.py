@@ -54,7 +54,7 @@ from wraft.node._service.messages import (
 from wraft.node._service.queries import Queries
 from wraft.node._service.rights import ALL_RIGHTS, Caller, Guard, Rights, session_name
 from wraft.node._service.tokens import Tokens
-from wraft.transport.common.unstable.client_token import Admission, Verdict
+from wraft.transport.common.unstable import Admission, Verdict
 
 if TYPE_CHECKING:
     from wraft.transport.tcp import ClientConnection

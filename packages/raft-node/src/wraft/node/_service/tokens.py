@@ -24,13 +24,7 @@ from wraft.core import (
 )
 from wraft.core.unstable import check_number, check_type
 from wraft.node._service.rights import Rights
-from wraft.transport.common.unstable.client_token import (
-    Admission,
-    ClientToken,
-    Verdict,
-    Verifier,
-    new_token,
-)
+from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
 
 _TIMEOUT: Final = 30.0
 """The default timeout of a change of the tokens, in seconds."""

@@ -3,7 +3,7 @@
 The building blocks of WRaft's own transports are in `unstable`.
 """
 
-from wraft.transport.common.unstable.cluster_key import (
+from wraft.transport.common._cluster_key import (
     Durability,
     InvalidInvitationError,
     Kind,
@@ -11,9 +11,9 @@ from wraft.transport.common.unstable.cluster_key import (
     cluster_name,
     new_key,
 )
-from wraft.transport.common.unstable.combined import CombinedTransport
-from wraft.transport.common.unstable.decoding import JsonDecoder
-from wraft.transport.common.unstable.events import (
+from wraft.transport.common._combined import CombinedTransport
+from wraft.transport.common._decoding import JsonDecoder
+from wraft.transport.common._events import (
     AddressFailed,
     AddressReport,
     ConnectionFailed,
@@ -25,8 +25,8 @@ from wraft.transport.common.unstable.events import (
     PeerStats,
     SupersededBy,
 )
-from wraft.transport.common.unstable.member_id import new_member_id
-from wraft.transport.common.unstable.peer_protocol import ConnectionSettings
+from wraft.transport.common._member_id import new_member_id
+from wraft.transport.common._settings import ConnectionSettings
 
 __all__ = [
     "AddressFailed",

@@ -19,8 +19,8 @@ from typing import Final
 import msgspec
 
 from wraft.transport.common import ConnectionSettings, LossReason
+from wraft.transport.common.unstable import Callbacks
 from wraft.transport.common.unstable.cipher import Cipher
-from wraft.transport.common.unstable.events import Callbacks
 from wraft.transport.common.unstable.fencing import Comparison, Fence
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
 from wraft.transport.common.unstable.peer_table import PeerTable

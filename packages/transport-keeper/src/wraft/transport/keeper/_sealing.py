@@ -29,8 +29,8 @@ from wraft.core.unstable import (
     generation_of,
 )
 from wraft.transport.common import ViewKey
+from wraft.transport.common.unstable import VIEW_SECRET_BYTES, key_bytes
 from wraft.transport.common.unstable.cipher import seal, unseal
-from wraft.transport.common.unstable.cluster_key import VIEW_SECRET_BYTES, key_bytes
 from wraft.transport.keeper._frames import SEAL_BYTES
 from wraft.transport.keeper._platform import Platform, Signer
 

@@ -33,8 +33,7 @@ from wraft.transport.common import (
     PeerStats,
     new_member_id,
 )
-from wraft.transport.common.unstable.cluster_key import key_bytes, kind_of
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks, key_bytes, kind_of
 from wraft.transport.common.unstable.fencing import Fence
 from wraft.transport.common.unstable.framing import Incarnation
 from wraft.transport.common.unstable.member_transport import MemberTransport

@@ -15,8 +15,7 @@ from typing import Annotated, Final, NamedTuple
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.decoding import MAX_COUNT
-from wraft.transport.common.unstable.member_id import MemberId
+from wraft.transport.common.unstable import MAX_COUNT, MemberId
 
 _MAX_LENGTH: Final = 300
 """Characters of an address. A host name has at most 253."""

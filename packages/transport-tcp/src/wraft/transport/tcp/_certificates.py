@@ -27,7 +27,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from wraft.transport.common import cluster_name
-from wraft.transport.common.unstable.cluster_key import key_bytes
+from wraft.transport.common.unstable import key_bytes
 from wraft.transport.tcp._control_frames import Prover
 
 _PURPOSE: Final = b"raft tcp certificate authority 1"

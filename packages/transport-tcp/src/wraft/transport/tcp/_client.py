@@ -12,7 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from wraft.transport.common import AddressReport, ConnectionSettings
-from wraft.transport.common.unstable.client_token import ClientToken, Verdict
+from wraft.transport.common.unstable import ClientToken, Verdict
 from wraft.transport.common.unstable.framing import FrameError
 from wraft.transport.tcp._addresses import (
     Address,

@@ -9,7 +9,7 @@ from weakref import WeakValueDictionary
 import msgspec
 
 from wraft.transport.common import ConnectionSettings, LossReason
-from wraft.transport.common.unstable.client_token import Admission, Verdict
+from wraft.transport.common.unstable import Admission, Verdict
 from wraft.transport.common.unstable.framing import FrameError
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol
 from wraft.transport.common.unstable.time_share import TimeShare

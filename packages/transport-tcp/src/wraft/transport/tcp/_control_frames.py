@@ -22,17 +22,18 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.client_token import (
+from wraft.transport.common.unstable import (
+    MAX_COUNT,
     TOKEN_ID,
     Admission,
     ClientToken,
+    Count,
+    MemberId,
     Verdict,
     Verifier,
+    key_bytes,
 )
-from wraft.transport.common.unstable.cluster_key import key_bytes
-from wraft.transport.common.unstable.decoding import MAX_COUNT, Count
 from wraft.transport.common.unstable.framing import FrameError, Incarnation
-from wraft.transport.common.unstable.member_id import MemberId
 from wraft.transport.tcp._addresses import Addresses
 
 PROTOCOL: Final = 1

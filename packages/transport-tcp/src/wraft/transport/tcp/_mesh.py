@@ -12,10 +12,9 @@ from typing import Final
 import msgspec
 
 from wraft.transport.common import AddressFailed, ConnectionSettings, LossReason
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks, name_of
 from wraft.transport.common.unstable.fencing import Fence, IncarnationHistory
 from wraft.transport.common.unstable.framing import FrameError, Incarnation, Yielded, encode
-from wraft.transport.common.unstable.member_id import name_of
 from wraft.transport.common.unstable.time_share import TimeShare
 from wraft.transport.tcp._addresses import Address, AddressBook, Addresses, OwnAddresses
 from wraft.transport.tcp._certificates import Keyring

@@ -21,7 +21,7 @@ from wraft.transport.common import (
     PeerLost,
     SupersededBy,
 )
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks
 from wraft.transport.common.unstable.fencing import Comparison, Fence
 from wraft.transport.common.unstable.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol

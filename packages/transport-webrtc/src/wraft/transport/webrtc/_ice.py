@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.signalling import IceServer, ice_url_kind
+from wraft.transport.common.unstable import IceServer, ice_url_kind
 
 # ----------------------------------------------------------------------------------- usable servers
 

@@ -11,8 +11,8 @@ from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
 
 from wraft.transport.common import ConnectionSettings, PeerStats
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.member_transport import MemberTransport
-from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc._mesh.mesh import Mesh
 from wraft.transport.webrtc._mesh.peers import Peering, WebRTCConnection

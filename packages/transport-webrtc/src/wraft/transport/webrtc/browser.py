@@ -7,7 +7,7 @@ from typing import Any
 import js
 from pyodide.ffi import JsException, create_proxy
 
-from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.webrtc._browser.connection import BrowserConnection
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers
 from wraft.transport.webrtc._ice import NetworkPath

@@ -8,7 +8,7 @@ import logging
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
-from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner

@@ -15,7 +15,7 @@ from wraft.core import InvalidConfig
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.cluster_key import LINK_QUERY
+from wraft.transport.common.unstable import LINK_QUERY
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.model.identity import make_owner
 from wraft.web._shell.model.link_rotation import choose_kind

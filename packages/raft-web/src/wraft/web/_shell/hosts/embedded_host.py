@@ -18,7 +18,7 @@ from js import Array, CSSStyleSheet, Worker, console, location, window
 from pyodide.code import run_js
 
 from wraft.core import Stopped
-from wraft.transport.common.unstable.cluster_key import LINK_QUERY, parse_invitation
+from wraft.transport.common.unstable import LINK_QUERY, parse_invitation
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install

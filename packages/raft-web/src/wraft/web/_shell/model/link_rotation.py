@@ -33,7 +33,7 @@ from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
 from wraft.core.errors import StateFailed, StorageFull, StorageInUse
 from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
-from wraft.transport.common.unstable.cluster_key import key_bytes, kind_of
+from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, is_member, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
 

@@ -21,7 +21,7 @@ import msgspec
 from msgspec.structs import replace
 
 from wraft.core import MsgpackDecoder, RaftError, Stopped, is_keeper
-from wraft.transport.common.unstable.decoding import Count
+from wraft.transport.common.unstable import Count
 from wraft.web._shell.model.identity import (
     COLOURS,
     Identity,

@@ -34,7 +34,7 @@ from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, cluster_pr
 from wraft.storage.localstorage import Area, LocalStorage, usage
 from wraft.storage.localstorage.unstable import find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
-from wraft.transport.common.unstable.cluster_key import durability_of, kind_of
+from wraft.transport.common.unstable import durability_of, kind_of
 
 T = TypeVar("T")
 

@@ -30,7 +30,7 @@ from wraft.core.unstable import (
     stored_version,
 )
 from wraft.transport.common import JsonDecoder, Kind
-from wraft.transport.common.unstable.decoding import Count
+from wraft.transport.common.unstable import Count
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024

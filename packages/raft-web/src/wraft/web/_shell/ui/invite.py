@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 from wraft.core import PROCESS, is_keeper
 from wraft.transport.common import Kind, cluster_name
-from wraft.transport.common.unstable.cluster_key import kind_of
+from wraft.transport.common.unstable import kind_of
 from wraft.transport.keeper import Unsupported, view_key_of
 from wraft.transport.keeper.unstable import Platform
 from wraft.web import html as h

@@ -11,7 +11,7 @@ from wraft.core.errors import StorageInUse
 from wraft.storage.indexeddb import Browser
 from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common import Durability, InvalidInvitationError, Kind
-from wraft.transport.common.unstable.cluster_key import durability_of, kind_of, parse_invitation
+from wraft.transport.common.unstable import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
 from wraft.web._shell.model.copies import open_copy
 from wraft.web._shell.model.identity import make_owner

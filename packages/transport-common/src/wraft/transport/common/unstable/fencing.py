@@ -25,7 +25,7 @@ from typing import Protocol
 
 import msgspec
 
-from wraft.transport.common.unstable.events import Callbacks, OlderIncarnationSeen
+from wraft.transport.common._events import Callbacks, OlderIncarnationSeen
 from wraft.transport.common.unstable.framing import (
     MAX_EARLIER,
     Earlier,

@@ -10,7 +10,7 @@ from typing import Annotated
 
 import msgspec
 
-from wraft.transport.common.unstable.decoding import Count, JsonDecoder
+from wraft.transport.common._decoding import Count, JsonDecoder
 
 PROTOCOL = 2
 """The version of the peer protocol."""

@@ -5,10 +5,10 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Final, Generic, TypeVar
 
-from wraft.transport.common.unstable.cluster_key import key_bytes
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common._cluster_key import key_bytes
+from wraft.transport.common._events import Callbacks
+from wraft.transport.common._member_id import is_member_id
 from wraft.transport.common.unstable.fencing import IncarnationHistory
-from wraft.transport.common.unstable.member_id import is_member_id
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol
 
 _NONCE: Final = re.compile("[0-9a-f]{16}")

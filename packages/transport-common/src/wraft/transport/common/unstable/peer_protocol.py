@@ -9,14 +9,12 @@ own channels.
 from __future__ import annotations
 
 import enum
-import math
 from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Protocol
 
-import msgspec
-
-from wraft.transport.common.unstable.events import LossReason
+from wraft.transport.common._events import LossReason
+from wraft.transport.common._settings import ConnectionSettings
 from wraft.transport.common.unstable.framing import (
     CHUNK_BYTE,
     CHUNK_HEADER,
@@ -54,33 +52,6 @@ _ROUNDS_BETWEEN_PINGS = 30
 
 LEAVING = "it left"
 """The reason for `PeerProtocol.close` if the member leaves the cluster's room."""
-
-
-class ConnectionSettings(msgspec.Struct, frozen=True, kw_only=True):
-    """The limits and timeouts of a connection, in bytes and seconds.
-
-    :raises ValueError: a value is out of range or has the wrong type.
-    """
-
-    max_payload: int = 4 * 2**20
-    """The largest message that this member sends or accepts."""
-    send_limit: int = 2**20
-    """`send` returns False while more than this is buffered."""
-    overtake_after: float = 0.2
-    """How long a small message waits for large ones before it overtakes them. It may be 0."""
-    ping_interval: float = 1.0
-    """How often connections are checked. A peer that was silent for a whole interval is pinged."""
-    dead_after: float = 6.0
-    """A peer is considered dead after this much silence, and at least two unanswered pings."""
-
-    def __post_init__(self) -> None:
-        for name, value in msgspec.structs.asdict(self).items():
-            is_bytes, may_be_zero = name in {"max_payload", "send_limit"}, name == "overtake_after"
-            is_number = type(value) is int or (isinstance(value, float) and not is_bytes)
-            if not (is_number and (0 < value < math.inf or (may_be_zero and value == 0))):
-                kind = "whole" if is_bytes else "finite"
-                least = "0 or more" if may_be_zero else "above 0"
-                raise ValueError(f"{name} is {value!r}, but must be a {kind} number {least}")
 
 
 class Channel(Protocol):

@@ -7,7 +7,7 @@ choosing connections.
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
-from wraft.transport.common.unstable.events import (
+from wraft.transport.common._events import (
     Callbacks,
     ConnectionFailed,
     LossReason,
@@ -17,14 +17,10 @@ from wraft.transport.common.unstable.events import (
     PeerStats,
     SupersededBy,
 )
+from wraft.transport.common._settings import ConnectionSettings
 from wraft.transport.common.unstable.fencing import Fence, Peering
 from wraft.transport.common.unstable.framing import Incarnation, Yielded
-from wraft.transport.common.unstable.peer_protocol import (
-    LEAVING,
-    Channel,
-    ConnectionSettings,
-    PeerProtocol,
-)
+from wraft.transport.common.unstable.peer_protocol import LEAVING, Channel, PeerProtocol
 
 NEWER_RUNS = "a newer incarnation of the peer is running"
 """Why the connection to an older one ends."""

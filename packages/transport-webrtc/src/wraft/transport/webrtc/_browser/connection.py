@@ -13,8 +13,8 @@ import js
 import msgspec
 from pyodide.ffi import JsException, to_js
 
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
-from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers, frames
 from wraft.transport.webrtc._ice import NetworkPath, explain_turn_error, path_of
 from wraft.transport.webrtc._mesh.peers import Peering

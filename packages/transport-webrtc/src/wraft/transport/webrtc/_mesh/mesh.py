@@ -7,12 +7,9 @@ from collections.abc import Callable, Iterable, Sequence
 from random import Random
 
 from wraft.transport.common import ConnectionSettings, LossReason, PeerStats
-from wraft.transport.common.unstable import signalling
-from wraft.transport.common.unstable.cluster_key import room_id
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks, IceServer, room_id, signalling
 from wraft.transport.common.unstable.fencing import Fence, IncarnationHistory
 from wraft.transport.common.unstable.framing import Incarnation
-from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._events import (
     IntroducerState,
     IntroducerStatus,

@@ -16,11 +16,10 @@ from wraft.transport.common import (
     PeerState,
     PeerStats,
 )
-from wraft.transport.common.unstable.events import Callbacks
+from wraft.transport.common.unstable import Callbacks, IceServer
 from wraft.transport.common.unstable.fencing import Comparison, Fence
 from wraft.transport.common.unstable.peer_protocol import LEAVING, Channel, PeerProtocol
 from wraft.transport.common.unstable.peer_table import PeerTable
-from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._events import TransportEvent
 from wraft.transport.webrtc._mesh.negotiation import Negotiator
 from wraft.transport.webrtc._signalling.signals import Candidate

@@ -27,10 +27,8 @@ from typing import Annotated, Any
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable.cluster_key import key_bytes
-from wraft.transport.common.unstable.member_id import MemberId
+from wraft.transport.common.unstable import IceServer, MemberId, key_bytes
 from wraft.transport.common.unstable.signalling import (
-    IceServer,
     Joined,
     Left,
     Pong,

@@ -11,8 +11,8 @@ from aiortc import RTCConfiguration, RTCIceServer, RTCPeerConnection, RTCSession
 from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
 from aiortc.sdp import candidate_from_sdp
 
+from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
-from wraft.transport.common.unstable.signalling import IceServer
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._native.corrections import (
     CorrectedAssociation,

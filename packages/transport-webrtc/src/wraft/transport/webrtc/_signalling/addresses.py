@@ -13,7 +13,7 @@ from urllib.parse import parse_qs, quote, unquote, urlsplit
 
 import msgspec
 
-from wraft.transport.common.unstable.signalling import IceServer
+from wraft.transport.common.unstable import IceServer
 
 _ADDRESS = re.compile(r"(wss?|mqtts?)://[^\s/#]+[^\s#]*")
 ADDRESS_DESCRIPTION = "a URL that starts with wss:// or ws://, or mqtts:// for an MQTT broker"

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Protocol, runtime_checkable
 
-from wraft.transport.common.unstable.events import PeerState, PeerStats
+from wraft.transport.common._events import PeerState, PeerStats
 
 
 class PartTransport(Protocol):
