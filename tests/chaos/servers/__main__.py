@@ -21,7 +21,8 @@ from tools.harness.options import number
 from tools.harness.repository import ROOT
 from wraft.coordination import Cluster, Coordination
 from wraft.node import Client
-from wraft.testing.linearizability import CounterModel, Result, check
+from wraft.testing.linearizability import Result, check
+from wraft.testing.linearizability._models import CounterModel
 
 
 async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], None]) -> None:

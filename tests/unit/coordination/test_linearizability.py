@@ -9,7 +9,8 @@ from tests.unit.coordination.client.members import Members, three
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict
 from wraft.core import NoLeader, OutcomeUnknown, Role
-from wraft.testing.linearizability import CounterModel, Recorder, Result, check
+from wraft.testing.linearizability import Recorder, Result, check
+from wraft.testing.linearizability._models import CounterModel
 
 OPERATIONS = 60
 """Of each program."""

@@ -17,7 +17,8 @@ from tests.unit.coordination.test_linearizability import (
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster, Coordination
 from wraft.node import Client
-from wraft.testing.linearizability import CounterModel, Recorder, Result, check
+from wraft.testing.linearizability import Recorder, Result, check
+from wraft.testing.linearizability._models import CounterModel
 
 PROGRAMS = 6
 

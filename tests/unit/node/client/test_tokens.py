@@ -28,7 +28,7 @@ from wraft.node._member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node._service import client_server, tokens
 from wraft.transport.common import ConnectionSettings
 from wraft.transport.common.unstable import ClientToken
-from wraft.transport.tcp import NoMemberFound, TcpClient
+from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 

@@ -3,13 +3,8 @@
 import pytest
 
 from tests.unit.testing.linearizability.diagrams import history
-from wraft.testing.linearizability import (
-    CounterModel,
-    KeyValueModel,
-    Operation,
-    Result,
-    check,
-)
+from wraft.testing.linearizability import KeyValueModel, Operation, Result, check
+from wraft.testing.linearizability._models import CounterModel
 
 MODEL = KeyValueModel()
 

@@ -7,7 +7,6 @@ from wraft.core._state_machine.introspection import apply_function
 from wraft.core.keyvalue import KeyValue
 from wraft.testing.linearizability import (
     CompareAndSet,
-    CounterModel,
     Delete,
     Get,
     KeyValueModel,
@@ -18,6 +17,7 @@ from wraft.testing.linearizability import (
     StateModel,
     check,
 )
+from wraft.testing.linearizability._models import CounterModel
 
 commands = st.one_of(
     st.builds(Put, st.just("x"), st.sampled_from("12")),

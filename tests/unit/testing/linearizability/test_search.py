@@ -14,7 +14,6 @@ from wraft.core import Context
 from wraft.testing.linearizability import (
     UNKNOWN,
     CompareAndSet,
-    CounterModel,
     Delete,
     Get,
     KeyValueModel,
@@ -24,7 +23,7 @@ from wraft.testing.linearizability import (
     StateModel,
     check,
 )
-from wraft.testing.linearizability._models import KeyValueInput, Value
+from wraft.testing.linearizability._models import CounterModel, KeyValueInput, Value
 
 MODEL = KeyValueModel()
 

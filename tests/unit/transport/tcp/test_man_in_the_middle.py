@@ -10,8 +10,8 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.tcp import NoMemberFound, TcpClient
 from wraft.transport.tcp._certificates import Tls, derive_tls
+from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 

@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from wraft.node._monitoring import Metrics
     from wraft.node._service.rights import ALL_RIGHTS, Rights
     from wraft.node._service.tokens import TokenInfo, Tokens
-    from wraft.transport.common.unstable import ClientToken
 else:
 
     def __getattr__(name: str) -> object:
@@ -31,7 +30,6 @@ else:
             for module in (
                 "._errors",
                 "._service.rights",
-                "wraft.transport.common.unstable",
                 "._client.client",
                 "._member.member",
                 "._member.state_loader",
@@ -53,7 +51,6 @@ __all__ = [
     "BlockingClient",
     "Client",
     "ClientRejected",
-    "ClientToken",
     "DataDirectoryInUse",
     "DataDirectoryRefused",
     "Member",

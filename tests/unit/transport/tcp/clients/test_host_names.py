@@ -10,7 +10,8 @@ import pytest
 from tests.unit.transport.tcp.clients.test_tcp_client import Client, serve
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member, connected
-from wraft.transport.tcp import NoMemberFound, TcpTransport
+from wraft.transport.tcp import TcpTransport
+from wraft.transport.tcp.unstable import NoMemberFound
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -22,10 +22,11 @@ from tests.waiting import eventually
 from wraft.transport.common.unstable import Admission, Verdict
 from wraft.transport.common.unstable.framing import split
 from wraft.transport.common.unstable.time_share import TimeShare
-from wraft.transport.tcp import ClientConnection, TcpClient
+from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp import _client_connection as client_connection
 from wraft.transport.tcp import _mesh as mesh
 from wraft.transport.tcp._control_frames import encode_hello
+from wraft.transport.tcp.unstable import TcpClient
 
 pytestmark = pytest.mark.real_clock
 

@@ -13,8 +13,9 @@ from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, conn
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common import ConnectionSettings
-from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
+from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp import _connection as connection
+from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -20,7 +20,7 @@ from tests.unit.transport.tcp.test_man_in_the_middle import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
-from wraft.transport.tcp import ClientConnection, NoMemberFound, TcpClient
+from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp._addresses import Addresses
 from wraft.transport.tcp._certificates import anonymous_tls, derive_tls
 from wraft.transport.tcp._control_frames import (
@@ -35,7 +35,7 @@ from wraft.transport.tcp._control_frames import (
     decode_answer,
     encode_hello,
 )
-from wraft.transport.tcp.unstable import verifier_of
+from wraft.transport.tcp.unstable import NoMemberFound, TcpClient, verifier_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 

@@ -669,7 +669,7 @@ def connector(
     """
     # The transport is slow to import, and is not needed to reach a local member.
     from wraft.transport.common import ConnectionSettings  # noqa: PLC0415  see above
-    from wraft.transport.tcp import TcpClient  # noqa: PLC0415
+    from wraft.transport.tcp.unstable import TcpClient  # noqa: PLC0415
 
     # After a failover, all pending commands are resent in one burst.
     settings = ConnectionSettings(send_limit=16 * 2**20)

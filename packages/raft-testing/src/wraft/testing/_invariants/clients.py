@@ -7,7 +7,8 @@ from collections.abc import Sequence
 
 from wraft.core import NodeId
 from wraft.testing._invariants.base import Invariant, InvariantViolated
-from wraft.testing.linearizability import CounterModel, Recorder, Result, Verdict, check
+from wraft.testing.linearizability import Recorder, Result, Verdict, check
+from wraft.testing.linearizability._models import CounterModel
 
 
 class ExactlyOnce(Invariant):

@@ -12,21 +12,18 @@ Record the operations, choose a ``Model`` of the data, and ``check``:
 from wraft.testing.linearizability._checker import Result, Verdict, check
 from wraft.testing.linearizability._models import (
     CompareAndSet,
-    CounterModel,
     Delete,
     Get,
     KeyValueModel,
     Model,
     Put,
-    SequentialModel,
     StateModel,
 )
-from wraft.testing.linearizability._operations import UNKNOWN, Operation, Recorder, Unknown
+from wraft.testing.linearizability._operations import UNKNOWN, Operation, Recorder
 
 __all__ = [
     "UNKNOWN",
     "CompareAndSet",
-    "CounterModel",
     "Delete",
     "Get",
     "KeyValueModel",
@@ -35,9 +32,7 @@ __all__ = [
     "Put",
     "Recorder",
     "Result",
-    "SequentialModel",
     "StateModel",
-    "Unknown",
     "Verdict",
     "check",
 ]

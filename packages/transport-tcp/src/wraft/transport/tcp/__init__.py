@@ -3,10 +3,9 @@
 The members find each other by their addresses and need no introducer.
 """
 
-from wraft.transport.tcp._client import NoMemberFound, TcpClient
 from wraft.transport.tcp._client_connection import ClientConnection
 from wraft.transport.tcp._listener import Listener
 from wraft.transport.tcp._peers import TcpEvent
 from wraft.transport.tcp._transport import TcpTransport
 
-__all__ = ["ClientConnection", "Listener", "NoMemberFound", "TcpClient", "TcpEvent", "TcpTransport"]
+__all__ = ["ClientConnection", "Listener", "TcpEvent", "TcpTransport"]
