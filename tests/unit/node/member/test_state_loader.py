@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node import UnknownState, load_state
+from wraft.node import UnknownState
+from wraft.node._member.state_loader import load_state
 
 KEY_VALUE = "wraft.core.keyvalue:KeyValue"
 

@@ -10,14 +10,13 @@ from wraft.testing.linearizability import (
     Delete,
     Get,
     KeyValueModel,
-    Model,
     Operation,
     Put,
     Result,
     StateModel,
     check,
 )
-from wraft.testing.linearizability._models import CounterModel
+from wraft.testing.linearizability._models import CounterModel, Model
 
 commands = st.one_of(
     st.builds(Put, st.just("x"), st.sampled_from("12")),

@@ -18,7 +18,6 @@ if TYPE_CHECKING:
         UnknownState,
     )
     from wraft.node._member.member import Member
-    from wraft.node._member.state_loader import load_state
     from wraft.node._monitoring import Metrics
     from wraft.node._service.rights import ALL_RIGHTS, Rights
     from wraft.node._service.tokens import TokenInfo, Tokens
@@ -32,7 +31,6 @@ else:
                 "._service.rights",
                 "._client.client",
                 "._member.member",
-                "._member.state_loader",
                 "._monitoring",
                 "._service.tokens",
             ):
@@ -62,5 +60,4 @@ __all__ = [
     "TokenInfo",
     "Tokens",
     "UnknownState",
-    "load_state",
 ]

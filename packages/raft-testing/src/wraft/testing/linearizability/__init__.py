@@ -1,6 +1,6 @@
 """Checks whether a history of client operations is linearizable.
 
-Record the operations, choose a ``Model`` of the data, and ``check``:
+Record the operations, choose a model of the data, and ``check``:
 
     recorder = Recorder()
     call = recorder.called("client 1", "x", Put("x", "1"))
@@ -15,7 +15,6 @@ from wraft.testing.linearizability._models import (
     Delete,
     Get,
     KeyValueModel,
-    Model,
     Put,
     StateModel,
 )
@@ -27,7 +26,6 @@ __all__ = [
     "Delete",
     "Get",
     "KeyValueModel",
-    "Model",
     "Operation",
     "Put",
     "Recorder",
