@@ -8,7 +8,8 @@
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
 #   tools/prepare.sh caddy      Caddy, for `make lan`
-#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; nginx, Caddy, HAProxy and PostgreSQL for tests
+#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; nginx, Caddy, HAProxy and PostgreSQL for tests,
+#                               and the utilities that tests call: curl, openssl, sqlite3 and mkfs.ext4
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
 # Their services are neither started nor left enabled, because tests and benchmarks start their own servers.
@@ -169,6 +170,13 @@ servers() {
     have initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ||
         install_debian postgresql ||
         say "Tests of the keeper with PostgreSQL are skipped, because postgresql is missing"
+    missing=()
+    have curl || missing+=(curl)
+    have openssl || missing+=(openssl)
+    have sqlite3 || missing+=(sqlite3)
+    have mkfs.ext4 || [ -x /usr/sbin/mkfs.ext4 ] || missing+=(e2fsprogs)
+    [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
+        say "Some tests will fail, because these are missing: ${missing[*]}"
 }
 
 case "${1:-}" in

@@ -75,6 +75,13 @@ def test_it_installs_every_missing_browser(programs: Path) -> None:
     assert {"chromium", "firefox-esr", "webkit2gtk-driver"} <= set(installed)
 
 
+def test_it_installs_the_utilities_that_tests_and_guides_call(programs: Path) -> None:
+    add_program(programs, "id", "echo 0")
+    add_program(programs, "apt-get")
+    installed = prepare(programs, "servers").stdout.split()
+    assert {"curl", "openssl", "sqlite3"} <= set(installed)
+
+
 def test_make_test_installs_only_chromium(programs: Path) -> None:
     makefile = (PREPARE.parents[1] / "Makefile").read_text()
     assert "\ntest: python npm chromium #" in makefile
