@@ -321,7 +321,7 @@ def _store(place: Path, write: Callable[[Path], None]) -> None:
 def _files(found: Distribution) -> dict[str, bytes]:
     """The files of an installed distribution's wheel, without commands and siblings' paths."""
     return {
-        path.as_posix(): re.sub(rb"(-Dist: wraft-\S+) ?@ file:\S+", rb"\1", path.read_binary())
+        path.as_posix(): re.sub(rb"(-Dist: wraft-\S+) ?@ \S+", rb"\1", path.read_binary())
         for path in sorted(found.files or ())
         if not {"..", "__pycache__"} & set(path.parts)
         and not _OF_THE_INSTALLER.search(path.as_posix())
