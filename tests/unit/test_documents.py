@@ -91,6 +91,11 @@ def test_pip_is_told_where_our_packages_are(line: str) -> None:
         assert f" -c {CONSTRAINTS} " in line
 
 
+def test_no_message_names_the_constraints_which_an_installed_user_lacks() -> None:
+    modules = ROOT.glob("packages/*/src/**/*.py")
+    assert [path for path in modules if CONSTRAINTS in path.read_text()] == []
+
+
 @each_document
 def test_no_document_offers_the_folder_of_an_app_to_install(document: Path) -> None:
     """pip would ask an index for the packages of ours that the folder needs."""

@@ -162,9 +162,9 @@ def test_the_command_says_why_the_keeper_cannot_start(
     assert "Choose a directory" in error(tmp_path / "keeper.sqlite3")
     assert "postgresql://" in error("mysql://host/database")
     monkeypatch.setitem(sys.modules, "wraft.keeper._postgresql", None)
-    assert '"wraft-keeper[postgresql]"' in error("postgresql://host/database")
+    assert '"psycopg[binary]"' in error("postgresql://host/database")
     monkeypatch.setitem(sys.modules, "wraft.keeper", None)
-    assert '"wraft[keeper]"' in error(tmp_path)
+    assert "as wraft[keeper]" in error(tmp_path)
 
 
 @pytest.mark.slow

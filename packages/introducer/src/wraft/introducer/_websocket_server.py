@@ -94,8 +94,7 @@ async def _run_keeper(
         import wraft.keeper as package  # noqa: PLC0415  an extra
     except ImportError as error:
         raise KeeperError(
-            "--keep needs the package wraft-keeper. In the WRaft directory, run:"
-            ' pip install -c wraft-packages.txt "wraft[keeper]"'
+            "--keep needs wraft-keeper. Install WRaft again from the same source, as wraft[keeper]."
         ) from error
     quotas = package.Limits(
         copy_bytes=keeping.copy_bytes,

@@ -48,8 +48,7 @@ def open_database(location: str) -> Database:
             from wraft.keeper._postgresql import PostgresqlDatabase  # noqa: PLC0415  an extra
         except ImportError as error:
             raise DatabaseError(
-                "the PostgreSQL driver is missing. In the WRaft directory, run:"
-                ' pip install -c wraft-packages.txt "wraft-keeper[postgresql]"'
+                'the PostgreSQL driver is missing. Run: pip install "psycopg[binary]"'
             ) from error
         return PostgresqlDatabase(location)
     if "://" in location:

@@ -29,8 +29,8 @@ class _Group(click.Group):
             message = str(error)
         except ModuleNotFoundError as error:
             message = (
-                f"the package {error.name} is missing. In the folder from which you installed "
-                'WRaft, run: pip install -c wraft-packages.txt "wraft-web[dev]"'
+                f"the package {error.name} is missing. "
+                "Install WRaft again from the same source, as wraft[web]."
             )
         print(f"wraft web: {hide_secrets(message)}", file=sys.stderr)
         return 1
