@@ -36,7 +36,7 @@ def set_version(text: str, version: str) -> str:
     text = re.sub(
         r'^((?:__)?version(?:__)? = )"[^"]*"', rf'\g<1>"{version}"', text, flags=re.MULTILINE
     )
-    return re.sub(r'(?<=~=)[^"]*(?=")', version, text)
+    return re.sub(r'("wraft-[^"=]+==)[^";]*', rf"\g<1>{version}", text)
 
 
 def section(changelog: str, title: str) -> str:

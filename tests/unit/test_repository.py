@@ -69,6 +69,8 @@ def test_the_lock_has_what_a_package_declares(project: Path) -> None:
         if name not in ours:
             assert name in locked(), f"add {name} to requirements/dev.in and run `make lock`"
             assert locked()[name] in requirement.specifier
+        elif project.parent.name == "packages":  # They use each other's unstable modules.
+            assert requirement.specifier == f"=={table['version']}"
 
 
 def test_npm_packages_are_pinned() -> None:
@@ -102,7 +104,7 @@ def test_a_package_is_complete(project: Path) -> None:
     assert table["requires-python"] == ">=3.11"
     assert table["description"]
     assert pyproject["build-system"]["build-backend"] == "hatchling.build"
-    if project.parent.name == "packages" and re.search(r"'wraft-\S+~=", str(table)):
+    if project.parent.name == "packages" and re.search(r"'wraft-\S+==", str(table)):
         hooks = pyproject["tool"]["hatch"]["build"]["targets"]["wheel"].get("hooks")
         assert hooks == {"custom": {"path": "../../tools/siblings.py"}}
     assert "ruff" not in pyproject.get("tool", {}), "the root's settings hold for all"

@@ -19,7 +19,7 @@ def repository(tmp_path: Path) -> Path:
     (tmp_path / "packages/a/src/a").mkdir(parents=True)
     (tmp_path / "packages/a/src/a/__init__.py").write_text('__version__ = "0.1.0"\n')
     (tmp_path / "packages/a/pyproject.toml").write_text(
-        '[project]\nversion = "0.1.0"\ndependencies = ["anyio>=4", "b~=0.1.0"]\n'
+        '[project]\nversion = "0.1.0"\ndependencies = ["c==4", "wraft-b[x,y]==0.1.0"]\n'
     )
     (tmp_path / "CHANGELOG.md").write_text(CHANGELOG)
     git(tmp_path, "init", "--quiet")
@@ -39,7 +39,7 @@ def test_a_release_is_a_tagged_commit_with_the_new_version(repository: Path) -> 
     assert git(repository, "describe", "--dirty") == "v0.2.0"
     pyproject = (repository / "packages/a/pyproject.toml").read_text()
     assert 'version = "0.2.0"' in pyproject
-    assert '["anyio>=4", "b~=0.2.0"]' in pyproject
+    assert '["c==4", "wraft-b[x,y]==0.2.0"]' in pyproject
     assert '"0.2.0"' in (repository / "packages/a/src/a/__init__.py").read_text()
     changelog = (repository / "CHANGELOG.md").read_text()
     assert section(changelog, "0.2.0") == "- News"

@@ -5,11 +5,18 @@ If an assertion about stock aiortc fails after an upgrade, delete that correctio
 
 import asyncio
 from collections.abc import AsyncIterator
+from typing import Any
 
 import pytest
 from aiortc import RTCConfiguration, RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
-from aiortc.rtcsctptransport import SCTP_TSN_MODULO, RTCSctpTransport, SackChunk
+from aiortc.rtcsctptransport import (
+    SCTP_TSN_MODULO,
+    InitAckChunk,
+    InitChunk,
+    SackChunk,
+    parse_packet,
+)
 
 from wraft.transport.webrtc._native.corrections import MAX_IN_FLIGHT, CorrectedAssociation
 
@@ -25,13 +32,17 @@ class End:
         self.sctp.transport._send_data = self._send  # type: ignore[method-assign]
         self.sctp._remote_port = 5000
         self.sctp._ssthresh = 2**30
-        self.sctp._set_state(RTCSctpTransport.State.ESTABLISHED)
+        sctp: Any = self.sctp
+        set_state = getattr(sctp, "_set_association_state", None) or sctp._set_state  # aiortc 1.16
+        set_state(type(sctp._association_state).ESTABLISHED)
+        self.sent: list[bytes] = []
         self.error: Exception | None = None
         """Raised for each packet."""
 
     async def _send(self, data: bytes) -> None:
         if self.error is not None:
             raise self.error
+        self.sent.append(data)
 
     async def most_in_flight(self, size: int) -> int:
         """Send `size` bytes to a peer that acknowledges each packet and has a small window."""
@@ -87,6 +98,12 @@ async def test_a_closed_connection_raises_nothing(
         await stock.sctp._transmit()
     await corrected.sctp._transmit()
     assert corrected.sctp._sent_queue[0]._sent_count == 2
+
+
+async def test_a_late_init_is_answered(corrected: End) -> None:
+    await corrected.sctp._receive_chunk(InitChunk())
+    (chunk,) = parse_packet(corrected.sent[-1])[3]
+    assert isinstance(chunk, InitAckChunk)
 
 
 async def test_chunks_out_of_order_are_acknowledged_when_the_numbers_wrap_around(

@@ -1,4 +1,4 @@
-"""Fixes for bugs in aiortc 1.16 and aioice 0.13, through their private attributes.
+"""Fixes for bugs in aiortc and aioice, through their private attributes.
 
 Only the objects of this package's connections are changed, so other users of the two libraries in
 the process are not affected.
@@ -53,9 +53,9 @@ class CorrectedAssociation(RTCSctpTransport):
         if self._srtt is not None and self._rttvar is not None:
             self._rto = max(_RTO_MIN, min(self._srtt + 4 * self._rttvar, SCTP_RTO_MAX))
 
-    async def _send_chunk(self, chunk: Chunk) -> None:
+    async def _send_chunk(self, chunk: Chunk, **options: Any) -> None:  # They vary by version.
         try:
-            await super()._send_chunk(chunk)
+            await super()._send_chunk(chunk, **options)
         except (ConnectionError, SSL.Error):
             # Treat the packet as lost. aiortc would let the error escape from a task, and the end
             # of the connection is reported elsewhere. DTLS raises its own error between its
