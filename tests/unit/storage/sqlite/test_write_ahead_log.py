@@ -1,13 +1,14 @@
 """Logs that SQLite itself wrote: complete, cut off and damaged."""
 
+import random
 import shutil
 import sqlite3
 from pathlib import Path
 
 import pytest
 
-from tests.unit.storage.sqlite.support import flip, size
-from wraft.storage.sqlite._database import check_log
+from tests.unit.storage.sqlite.support import CLUSTER, flip, loaded, size
+from wraft.storage.sqlite._database import Database, check_log
 from wraft.storage.sqlite._journal import DamageFound
 
 HEADER, FRAME = 32, 24
@@ -93,3 +94,55 @@ def test_frames_of_an_earlier_use_do_not_count(tmp_path: Path, page_size: int) -
     flip(log, HEADER + FRAME + 100)
     with pytest.raises(DamageFound):
         check_log(log)
+
+
+SECTOR = 512
+SPLIT = 41
+"""The first frame, counted from 0, that has its commit mark and its salts in different sectors."""
+
+
+@pytest.mark.parametrize("damaged, commits", [(SPLIT - 1, SPLIT + 2), (SPLIT, SPLIT + 3)])
+def test_damage_near_a_split_frame_header_is_found(
+    tmp_path: Path, damaged: int, commits: int
+) -> None:
+    log = tmp_path / "log"
+    written(log, 4096, commits)
+    assert (HEADER + SPLIT * (FRAME + 4096) + 8) % SECTOR == 0
+    flip(log, HEADER + damaged * (FRAME + 4096) + 700)
+    with pytest.raises(DamageFound, match=f"page {damaged + 1} of"):
+        check_log(log)
+
+
+@pytest.mark.real_clock
+@pytest.mark.parametrize("earlier", [1, 20, SPLIT])
+async def test_a_power_failure_during_a_commit_loses_only_that_commit(
+    tmp_path: Path, earlier: int
+) -> None:
+    """Each sector of the commit arrives, or keeps what an earlier use of the log left there."""
+    path, rng = tmp_path / "journal", random.Random(earlier)
+    log = tmp_path / "journal-wal"
+    database = Database(path, CLUSTER, None)
+    database.read()
+    database.start_writing()
+    for number in range(100 + earlier):
+        if number == 100:
+            database.merge_log()
+        database.write(None, [b"small"])
+    before = log.read_bytes()
+    database.write(None, [rng.randbytes(200_000)])
+    after, main = log.read_bytes(), path.read_bytes()
+    database.close()
+    assert len(before) == len(after)
+
+    sectors = [slice(start, start + SECTOR) for start in range(0, len(after), SECTOR)]
+    changed = [sector for sector in sectors if before[sector] != after[sector]]
+    split = HEADER + SPLIT * (FRAME + 4096) + 8
+    tears = [[slice(split - SECTOR, split)]]
+    tears += [rng.sample(changed, rng.randrange(1, len(changed))) for _ in range(8)]
+    for lost in tears:
+        torn = bytearray(after)
+        for sector in lost:
+            torn[sector] = before[sector]
+        path.write_bytes(main)
+        log.write_bytes(torn)
+        assert list((await loaded(path)).records) == [b"small"] * (100 + earlier)

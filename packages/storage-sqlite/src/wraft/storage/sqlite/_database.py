@@ -307,6 +307,7 @@ _FRAME_HEADER = Struct(">6I")
 _BIG_ENDIAN = 0x377F0683
 _LITTLE_ENDIAN = 0x377F0682
 _MASK = 0xFFFFFFFF
+_SECTOR = 512
 
 _Sums = tuple[int, int]
 
@@ -317,7 +318,8 @@ def check_log(path: Path) -> int:
     SQLite reads the log up to the first frame with a bad checksum, and assumes that a crash cut off
     the rest. But each commit is fsynced before the next one starts, so if a complete commit and
     another frame follow the bad frame, it was acknowledged and has been damaged since. Damage to
-    the very last commit is indistinguishable from a crash.
+    the very last commit is indistinguishable from a crash. So is damage to the last frame of the
+    commit before it, if a sector boundary splits that frame's header, as it does for one in 64.
 
     The format is in section 4 of SQLite's "Database File Format". Takes about 0.1 ms per page.
 
@@ -350,15 +352,18 @@ def _check_frames(file: BinaryIO, head: bytes) -> int:
         frame = _FRAME_HEADER.unpack(frame_head)
         # Frames with other salts are left over from an earlier use of the log.
         is_current = frame[2:4] == salts
-        if not wrong:
-            sums = _add(_add(sums, frame_head[:8], swap=swap), page, swap=swap)
-            if not is_current or sums != frame[4:]:
-                wrong = number
+        is_valid = is_current and _add(sums, frame_head[:8] + page, swap=swap) == frame[4:]
+        sums = frame[4], frame[5]
+        if not wrong and not is_valid:
+            wrong = number
         elif commit and is_current:
             raise DamageFound(
                 f"page {wrong} of its write-ahead log has changed since it was acknowledged"
             )
-        if wrong and not commit and is_current and frame[1]:
+        # If a sector ends between the commit mark and the salts, a power failure can leave the
+        # mark of an earlier use of the log next to the current salts.
+        may_be_stale = not is_valid and (file.tell() - page_size - 16) % _SECTOR == 0
+        if wrong and not commit and is_current and frame[1] and not may_be_stale:
             commit = number
 
 
