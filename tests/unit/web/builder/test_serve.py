@@ -307,6 +307,21 @@ def test_without_a_domain_a_foreign_host_gets_nothing(site: Path) -> None:
                 assert ask(port, path, Host=host, **UPGRADE)[0].status == 403
 
 
+@pytest.mark.slow
+def test_a_public_site_admits_only_its_own_pages_and_programs(site: Path) -> None:
+    options = ("--keep", str(site.parent / "kept"), "--origin", "https://friend.example")
+    own = ("https://a.example", "https://b.example:8443", "https://c.example")
+    domains = ("--domain", "A.example", "b.example:8443", "c.example:443")
+    for given, friend in (options[:2], 403), (options, 101):
+        statuses = dict.fromkeys(own, 101) | {"https://friend.example": friend}
+        statuses |= dict.fromkeys(("https://evil.example", "http://a.example", "null"), 403)
+        with command(site, *given, *domains) as (port, _):
+            for path in "/v1", "/keeper/v1":
+                assert ask(port, path, **UPGRADE)[0].status == 101
+                for origin, status in statuses.items():
+                    assert ask(port, path, Origin=origin, **UPGRADE)[0].status == status, origin
+
+
 def test_a_site_keeps_the_servers_that_it_names(site: Path) -> None:
     own = {"introducer": "wss://other.example/v1", "keepers": ["wss://other.example/keeper/v1"]}
     (site / "site.json").write_text(json.dumps(own))

@@ -27,7 +27,7 @@ from websockets.http11 import Request, Response
 
 from wraft.cli.unstable.options import Command, option
 from wraft.introducer import Server
-from wraft.introducer.unstable import KEEPER_PATH, cli, parse_keeper_host
+from wraft.introducer.unstable import KEEPER_PATH, cli, parse_keeper_host, parse_origin
 from wraft.web._tools.builder import BuildError
 
 IMMUTABLE: Final = "public, max-age=31536000, immutable"
@@ -192,6 +192,7 @@ def serve(folder: Path, domain: Sequence[str], **given: Any) -> int:
         )
     try:
         names = [parse_keeper_host(name) for name in domain]
+        given["origin"] = (*given["origin"], *(parse_origin(f"https://{name}") for name in domain))
     except ValueError as error:
         raise click.UsageError(f"--domain: {error}") from None
     if given["keep"]:
