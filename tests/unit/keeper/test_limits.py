@@ -2,13 +2,15 @@
 
 import asyncio
 import shutil
+import threading
 import time
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
-from websockets.exceptions import InvalidStatus
+from websockets.exceptions import ConnectionClosed, InvalidStatus
+from websockets.frames import Frame, Opcode
 
 from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
@@ -163,6 +165,105 @@ async def test_an_address_starts_only_so_many_copies(tmp_path: Path) -> None:
         for address, room in ("192.0.2.1", 0), ("192.0.2.2", 1):
             async with from_address(server.port, address, room) as bob:
                 await bob.enter()
+
+
+async def fill(client: KeeperClient) -> None:
+    """Append empty entries, which count the most for their size, until they are rejected."""
+    while True:
+        await client.append(*[b""] * 100)
+
+
+async def test_an_address_fills_only_its_share(location: str) -> None:
+    options = ("--keep-total-bytes=10000000", "--keep-copy-bytes=1000000")
+    async with keeper(location, *options) as server:
+        async with from_address(server.port, "192.0.2.1", room=0) as ann:
+            await ann.enter()
+        async with from_address(server.port, "192.0.2.1", room=1) as eve:
+            await eve.enter()
+            with pytest.raises(AssertionError, match="share of the space"):
+                await fill(eve)
+            await eve.append(b"", kind=NOOP)  # It can still elect a leader.
+        assert 400_000 < server.metrics.keeper["stored_bytes"] <= 500_000
+    async with (
+        keeper(location, *options) as server,  # A restart forgets nothing.
+        from_address(server.port, "192.0.2.1", room=2) as more,
+        from_address(server.port, "192.0.2.2", room=1) as eve,
+        from_address(server.port, "192.0.2.2", room=3) as bob,
+    ):
+        with pytest.raises(AssertionError, match="share of the space"):
+            await more.enter()
+        await bob.enter()
+        await bob.append(bytes(100_000))
+        await eve.enter()
+        await eve.ask(Delete(eve.keeper_id))
+        assert (await more.ask(Create())).keeper_id
+
+
+async def test_the_share_of_an_address_shrinks_with_the_disk(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=80_000_000))
+    async with keeper(tmp_path) as server, from_address(server.port, "192.0.2.1", 0) as eve:
+        await eve.enter()
+        assert "share of the space" in (await refusal_of(eve, bytes(200_000))).message
+
+
+async def test_the_waiting_requests_of_an_address_have_a_limit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.keeper._server._ADDRESS_PENDING_BYTES", 500_000, raising=False)
+    disk = threading.Event()
+    async with (
+        keeper(tmp_path) as server,
+        from_address(server.port, "192.0.2.1", 0) as first,
+        from_address(server.port, "192.0.2.1", 1) as second,
+        from_address(server.port, "192.0.2.2", 2) as ann,
+    ):
+        for client in first, second, ann:
+            await client.enter()
+        assert server._keeper is not None
+        server._keeper._jobs._thread.submit(disk.wait)
+        try:
+            await first.post(first.next_entries([b""] * 4096))
+            await eventually(lambda: server.metrics.keeper["requests"] == 1)
+            assert "too much" in (await refusal_of(second, b"milk")).message
+            await ann.post(ann.next_entries([b"milk"]))
+            await eventually(lambda: server.metrics.keeper["requests"] == 2)
+        finally:
+            disk.set()
+        await first.expect(Raft)
+        await first.append(b"milk")
+
+
+async def test_the_incomplete_messages_of_an_address_have_a_limit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.introducer._clients._MAX_INCOMPLETE", 500_000, raising=False)
+
+    async def begin_message(client: KeeperClient) -> None:
+        client.socket.transport.write(
+            Frame(Opcode.BINARY, bytes(300_000), fin=False).serialize(mask=True)
+        )
+        await (await client.socket.ping())
+
+    async with (
+        keeper(tmp_path) as server,
+        from_address(server.port, "192.0.2.1", 0) as first,
+        from_address(server.port, "192.0.2.1", 1) as second,
+        from_address(server.port, "192.0.2.1", 2) as third,
+        from_address(server.port, "192.0.2.2", 3) as ann,
+    ):
+        for client in first, second, third, ann:
+            await client.enter()
+        await begin_message(first)
+        await begin_message(ann)
+        with pytest.raises(ConnectionClosed):
+            await begin_message(second)
+        await eventually(lambda: server.metrics.keeper["members"] == 3)
+        for _ in range(3):  # Neither complete messages nor closed connections count.
+            await third.append(bytes(150_000))
+        for client in first, ann:
+            client.socket.transport.abort()
 
 
 async def test_copies_that_nobody_uses_are_deleted(

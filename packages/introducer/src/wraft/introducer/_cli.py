@@ -142,6 +142,7 @@ _KEEPER_LIMITS = {
     "copy_bytes": "maximum size of one cluster's copy, in bytes",
     "total_bytes": "maximum size of all copies, in bytes",
     "address_copies": "maximum new copies per day per client address",
+    "address_percent": "maximum share of the space for the copies that one client address created",
     "days": "delete copies that are unused for this many days; 0 keeps them forever",
     "room_viewers": "maximum concurrent viewers per cluster",
 }

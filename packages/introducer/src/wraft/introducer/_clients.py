@@ -52,6 +52,8 @@ _OVERSIZE_FACTOR: Final = 4
 `too_large` rejection. For larger ones the library closes the connection with code 1009."""
 _KEEPER_QUEUE_BYTES: Final = 8 << 20
 """Bytes that can wait for a client of the keeper: twice its largest frame."""
+_MAX_INCOMPLETE: Final = 64 << 20
+"""The limit of `AddressUse.incomplete_bytes`. A client can leave a message incomplete forever."""
 _DOWNLOAD_SECONDS: Final = 900.0
 """The timeout for downloading one file of a site. Enough for Python at 30 kbit/s."""
 
@@ -299,6 +301,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             self._begin_closing()
         if self._keeper_socket is not None:
             self._keeper_socket.pay(nbytes / BYTES_PER_TOKEN)
+            self._keeper_socket.add_incomplete(nbytes)
         while self._metered.unpaid_frames > 0 and self._connection is not None:
             self._metered.unpaid_frames -= 1
             self._clients.flush(self._clients.introducer.on_other_frame(self._connection, _now()))
@@ -321,6 +324,8 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
             self._timer.cancel()
         if self._resumed is not None:
             self._resumed.set()
+        if self._keeper_socket is not None:
+            self._keeper_socket.forget_incomplete()
         self._clients.remove(self)
 
     # ------------------------------------------------------------------------------------ its life
@@ -448,10 +453,23 @@ class _KeeperSocket:
         self._connection = connection
         self._keeper = keeper
         self._holds = 0
+        self._incomplete = 0
         self._is_paying = False
         self._member = keeper.connect(self, visitor.address)
 
+    def add_incomplete(self, size: int) -> None:
+        """Count bytes of the next message, and disconnect if the address has too many of them."""
+        if (use := self._connection.address_use) is not None:
+            self._incomplete += size
+            use.incomplete_bytes += size
+            if use.incomplete_bytes > _MAX_INCOMPLETE and self._incomplete > _READ_BYTES:
+                self._websocket.abort()
+
+    def forget_incomplete(self) -> None:
+        self.add_incomplete(-self._incomplete)
+
     def receive(self, message: str | bytes) -> None:
+        self.forget_incomplete()
         if self._connection.closing is None:
             self.pay(1)
             self._keeper.on_frame(self._member, message)

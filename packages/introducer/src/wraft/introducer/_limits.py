@@ -135,10 +135,12 @@ _SWEEP_SECONDS = 60.0
 class AddressUse:
     """The resources that one client address is using."""
 
-    __slots__ = ("attempts", "connections", "frames", "keeper_frames")
+    __slots__ = ("attempts", "connections", "frames", "incomplete_bytes", "keeper_frames")
 
     def __init__(self, limits: Limits, now: float) -> None:
         self.connections = 0
+        self.incomplete_bytes = 0
+        """The size of the messages to the keeper that have only partly arrived."""
         self.attempts = TokenBucket(limits.address_attempts / 60, limits.address_attempts, now)
         self.frames = shared_bucket(limits.address_rate, now)
         self.keeper_frames = shared_bucket(limits.address_rate, now)

@@ -53,6 +53,7 @@ class Keeping(Struct, frozen=True, kw_only=True):
     copy_bytes: int = 16_000_000
     total_bytes: int = 10_000_000_000
     address_copies: int = 200
+    address_percent: int = 5
     days: int = 365
     room_viewers: int = 1000
 
@@ -100,6 +101,7 @@ async def _run_keeper(
         copy_bytes=keeping.copy_bytes,
         total_bytes=keeping.total_bytes,
         address_copies=keeping.address_copies,
+        address_percent=keeping.address_percent,
         days=keeping.days,
         room_viewers=keeping.room_viewers,
         rooms=limits.rooms,

@@ -11,7 +11,7 @@ up to half of the reserve above `Limits.copy_bytes`, but wait ever longer as the
 Reserves are not shared, because the keeper cannot tell a real election from an attacker's. Each
 copy has an *allowance*: its size plus `OWN_RESERVE`. `Limits.total_bytes` counts the allowance
 twice, to leave space for an incoming snapshot. On a full keeper no allowance grows, but each copy
-can still use its own.
+can still use its own. The same applies to the copies of an address that has used up its share.
 """
 
 import logging
@@ -59,6 +59,12 @@ FULL: Final = (
     " the owner of the site."
 )
 
+_SHARE_USED: Final = (
+    "The copies that were created from one network have used up its share of the space on the"
+    " server. Nothing is lost. Delete what you no longer need, or tell the owner of the site."
+)
+_SHARE_STEP: Final = 8192
+"""A share is checked only when an allowance passes a multiple of this, because that is slow."""
 _QUOTA_SECONDS: Final = 3.0
 """How long commands wait at least above the quota, while their member is told why."""
 _PARTS: Final = 64
@@ -84,6 +90,8 @@ class Limits(Struct, frozen=True, kw_only=True):
     rooms: int
     """Rooms that have connected members at the same time."""
     room_members: int
+    address_percent: int = 5
+    """The share of the space for all copies that one client address has created."""
     room_viewers: int = 1000
     """Concurrent viewers per cluster. `rooms` applies separately to the rooms that have viewers."""
 
@@ -130,7 +138,7 @@ class Transaction:
         database.begin(rooms)
         if rooms:
             for room, *row in database.execute(
-                "SELECT room, number, proof, state, checksum, used, incoming, allowance, day"  # noqa: S608  no values
+                "SELECT room, owner, number, proof, state, checksum, used, incoming, allowance, day"  # noqa: S608  no values
                 f" FROM keeper_copies WHERE room IN ({', '.join('?' * len(rooms))})",
                 tuple(rooms),
             ):
@@ -152,19 +160,21 @@ class Transaction:
         """Like `find`, but it does not keep the copy from expiring."""
         return self._copies.get(room)
 
-    def create(self, room: bytes) -> "StoredCopy":
-        """Start an empty copy in a room that has none.
+    def create(self, room: bytes, address: str | None = None) -> "StoredCopy":
+        """Start an empty copy in a room that has none. It counts towards the share of `address`.
 
-        :raises RejectionError: the keeper is full
+        :raises RejectionError: the keeper is full, or the share is used up
         """
-        if not self.take_space(COPY_BYTES + 2 * OWN_RESERVE):
-            raise RejectionError("full", FULL)
+        owner = None if address is None else _checksum(address) & 0xFFFF
+        self.take_space(COPY_BYTES + 2 * OWN_RESERVE, owner)
         number, secret = secrets.randbits(63), secrets.token_bytes(32)
         head = (number, secret, _encode(KeeperState()))
         row = (*head, _checksum(*head), 0, 0, OWN_RESERVE, self._today)
-        self.database.execute("INSERT INTO keeper_copies VALUES (?,?,?,?,?,?,?,?,?)", (room, *row))
+        self.database.execute(
+            "INSERT INTO keeper_copies VALUES (?,?,?,?,?,?,?,?,?,?)", (room, *row, owner)
+        )
         self._added_copies += 1
-        copy = self._copies[room] = StoredCopy(self, *row)
+        copy = self._copies[room] = StoredCopy(self, owner, *row)
         return copy
 
     def delete(self, room: bytes) -> None:
@@ -201,15 +211,26 @@ class Transaction:
             self._totals = int(copies or 0), int(size or 0)
         return self._totals[0] + self._added_copies, self._totals[1] + self._added_bytes
 
-    def take_space(self, size: int) -> bool:
-        """Reserve space for new bytes. Returns False, reserving nothing, if the keeper is full."""
+    def take_space(self, size: int, owner: int | None) -> None:
+        """Reserve space for new bytes.
+
+        :raises RejectionError: the keeper is full, or `owner` has used up its share
+        """
         if self._capacity is None:
             # Pages can be half empty, so what is counted can take twice as much of the disk.
             self._capacity = (self.database.capacity() - DISK_RESERVE) / 2
-        if self.totals()[1] + size > min(self.limits.total_bytes, self._capacity):
-            return False
+        space = min(self.limits.total_bytes, self._capacity)
+        if self.totals()[1] + size > space:
+            raise RejectionError("full", FULL)
+        if owner is not None:
+            ((copies, allowances),) = self.database.execute(
+                "SELECT COUNT(*), SUM(allowance) FROM keeper_copies WHERE owner = ?", (owner,)
+            )
+            # Each copy can grow by a step unchecked, and the rows lack this transaction's growth.
+            used = copies * (COPY_BYTES + 2 * _SHARE_STEP) + 2 * int(allowances or 0)
+            if used + max(self._added_bytes, 0) + size > space * self.limits.address_percent / 100:
+                raise RejectionError("quota", _SHARE_USED)
         self._added_bytes += size
-        return True
 
     def free_space(self, size: int) -> None:
         self._added_bytes -= size
@@ -243,8 +264,15 @@ class StoredCopy:
     """The `KeeperStorage` of one cluster, within one transaction."""
 
     def __init__(
-        self, transaction: Transaction, number: int, secret: bytes, state: bytes, *numbers: int
+        self,
+        transaction: Transaction,
+        owner: int | None,
+        number: int,
+        secret: bytes,
+        state: bytes,
+        *numbers: int,
     ) -> None:
+        self._owner = owner
         self.number = number
         self.secret = secret
         self.keeper_id = keeper_id_of(secret)
@@ -426,24 +454,26 @@ class StoredCopy:
         """Raise the allowance for `size` more bytes, or else take this part of `OWN_RESERVE`.
 
         :param present: `used_bytes` or `incoming_bytes`, whichever is to grow
-        :raises RejectionError: the keeper is full
+        :raises RejectionError: see `Transaction.take_space`
         """
         # A snapshot that replaces few entries can leave `used_bytes` above the allowance.
         half = (self.used_bytes + self.incoming_bytes + size + 1) // 2
         wanted = max(present + size + OWN_RESERVE, half, self.allowance)
         needed = max(present + size + (1 - reserve) * OWN_RESERVE, half)
-        if not self._set_allowance(wanted) and needed > self.allowance:
-            raise RejectionError("full", FULL)
+        try:
+            self._set_allowance(wanted)
+        except RejectionError:
+            if needed > self.allowance:
+                raise
 
-    def _set_allowance(self, allowance: int) -> bool:
-        """Set the allowance. Returns False if the keeper is too full."""
+    def _set_allowance(self, allowance: int) -> None:
         growth = 2 * (allowance - self.allowance)
         if growth <= 0:
             self._transaction.free_space(-growth)
-        elif not self._transaction.take_space(growth):
-            return False
+        else:
+            is_step = allowance // _SHARE_STEP > self.allowance // _SHARE_STEP
+            self._transaction.take_space(growth, self._owner if is_step else None)
         self.allowance = allowance
-        return True
 
     def _delete(self, rows: str, row_bytes: int, *values: object) -> int:
         """Delete rows, and return the bytes that were charged for them."""

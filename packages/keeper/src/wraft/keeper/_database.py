@@ -3,20 +3,21 @@
 from collections.abc import Collection, Iterable, Sequence
 from typing import Any, Final, Protocol
 
-VERSION: Final = 3
+VERSION: Final = 4
 """The version of the schema and of the stored values."""
 
 # The id of a copy is a hash of `proof`, its secret. `day` is that of the last use: the number of
 # rows that `keeper_days` had then. That table has each date on which the keeper ran, in days since
-# 1970.
+# 1970. `owner` is a hash of the address that created the copy, too short to reveal that address.
 # A term has its own checksum, because members who could repair an entry's data must read its term.
 # The totals are the sums of all rows: with one row, all processes would wait for each other.
 _TABLES: Final = """
 CREATE TABLE keeper_copies (
     room {bytes} PRIMARY KEY, number BIGINT NOT NULL UNIQUE, proof {bytes} NOT NULL,
     state {bytes} NOT NULL, checksum BIGINT NOT NULL, used BIGINT NOT NULL,
-    incoming BIGINT NOT NULL, allowance BIGINT NOT NULL, day BIGINT NOT NULL
+    incoming BIGINT NOT NULL, allowance BIGINT NOT NULL, day BIGINT NOT NULL, owner BIGINT
 ){clustered};
+CREATE INDEX keeper_copies_by_owner ON keeper_copies (owner);
 CREATE INDEX keeper_copies_by_day ON keeper_copies (day);
 CREATE TABLE keeper_entries (
     number BIGINT, place BIGINT, term BIGINT NOT NULL, kind SMALLINT NOT NULL,

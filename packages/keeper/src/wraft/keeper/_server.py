@@ -35,7 +35,7 @@ from wraft.core.unstable import (
     encode_message,
     is_removed,
 )
-from wraft.keeper._copies import Limits, RejectionError, StoredCopy, Transaction
+from wraft.keeper._copies import ROW_BYTES, Limits, RejectionError, StoredCopy, Transaction
 from wraft.keeper._group_commit import SECONDS_IN_DAY, GroupCommit, Job
 from wraft.keeper._viewers import ViewerConnection, Viewers
 from wraft.transport.keeper.unstable import encode_frame, frames
@@ -48,6 +48,8 @@ _CONNECT_AGAIN: Final = 1012
 
 _PENDING_BYTES: Final = 256 * 1024
 """Reading from a member pauses while its pending requests exceed this size."""
+_ADDRESS_PENDING_BYTES: Final = 64 << 20
+"""While the pending requests of an address exceed this size, a further one ends its connection."""
 _REQUEST_BYTES: Final = 16 * 1024
 """The overhead charged per request, in addition to its size."""
 _LONGEST_CLUSTER_ID: Final = 230
@@ -157,6 +159,7 @@ class KeeperServer:
         self._rooms: dict[bytes, _Room] = {}
         self._viewers = Viewers(self._jobs, limits)
         self._statistics = Statistics()
+        self._pending: Counter[str | None] = Counter()
         self._created: Counter[str] = Counter()
         """Today's new copies of each address. Only the thread of the database uses it."""
         self._created_day = 0
@@ -318,7 +321,7 @@ class KeeperServer:
             self._add(connection, room, delete, request_bytes=len(frame.payload))
         if not isinstance(request, KeeperRequest):
             return
-        _check_sizes(header, request)
+        size = len(frame.payload) + ROW_BYTES * _count_entries(header, request)
         keeper_id = frame.keeper_id
 
         def work(transaction: Transaction) -> _Outcome:
@@ -344,8 +347,8 @@ class KeeperServer:
                 term_before=before.term, has_changed=has_changed
             )
 
+        self._add(connection, room, work, request_bytes=size)
         self._statistics.requests += 1
-        self._add(connection, room, work, request_bytes=len(frame.payload))
 
     # --- jobs, in the thread of the database ------------------------------------------------------
 
@@ -370,7 +373,7 @@ class KeeperServer:
                     " today, which is its limit. Try again tomorrow. Until then the data stays on"
                     " your devices.",
                 )
-            copy = transaction.create(room)
+            copy = transaction.create(room, address)
             if address is not None:
                 self._created[address] += 1
         return _describe(copy)
@@ -391,10 +394,16 @@ class KeeperServer:
         request_bytes: int | None = None,
     ) -> None:
         """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft."""
-        weight = _REQUEST_BYTES + (request_bytes or 0)
+        weight, address = _REQUEST_BYTES + (request_bytes or 0), connection.address
+        if address is not None and self._pending[address] > _ADDRESS_PENDING_BYTES:
+            raise RejectionError("limit", "Your network is sending too much. Try again later.")
+        self._pending[address] += weight
         connection.add_pending(weight)
 
         def done(outcome: _Outcome | RejectionError) -> None:
+            self._pending[address] -= weight
+            if not self._pending[address]:
+                del self._pending[address]
             connection.add_pending(-weight)
             if isinstance(outcome, RejectionError):
                 self._refuse(connection, outcome, is_request=request_bytes is not None)
@@ -572,8 +581,8 @@ def _describe(copy: StoredCopy | None, answer: Sequence[bytes] | RejectionError 
     return _Outcome(copy.keeper_id, copy.used_bytes, term, term, answer, secret=copy.secret)
 
 
-def _check_sizes(header: Header, request: KeeperRequest) -> None:
-    """Reject data that no quota would count, or that would delay other rooms."""
+def _count_entries(header: Header, request: KeeperRequest) -> int:
+    """Count a request's entries. Reject data that no quota would count, or that delays others."""
     if len(header.cluster_id.encode()) > _LONGEST_CLUSTER_ID:
         raise _invalid("a cluster id that is too long")
     entries = request.entries if isinstance(request, AppendEntries) else ()
@@ -581,6 +590,7 @@ def _check_sizes(header: Header, request: KeeperRequest) -> None:
         raise _invalid(f"more than {_MAX_ENTRIES} entries in one message (max_append_entries)")
     if any(entry.kind == NOOP and len(entry.data) > _LONGEST_NOOP for entry in entries):
         raise _invalid("a no-op with data")
+    return len(entries)
 
 
 def _invalid(what: str) -> RejectionError:
