@@ -38,8 +38,10 @@ class End:
         self.sent: list[bytes] = []
         self.error: Exception | None = None
         """Raised for each packet."""
+        self.packets: list[bytes] = []
 
     async def _send(self, data: bytes) -> None:
+        self.packets.append(data)
         if self.error is not None:
             raise self.error
         self.sent.append(data)
@@ -77,6 +79,31 @@ async def corrected() -> AsyncIterator[End]:
 async def test_the_bytes_in_flight_have_a_limit(stock: End, corrected: End) -> None:
     assert await stock.most_in_flight(1_000_000) > 2 * MAX_IN_FLIGHT
     assert MAX_IN_FLIGHT // 2 < await corrected.most_in_flight(1_000_000) <= MAX_IN_FLIGHT + 4096
+
+
+async def test_a_message_leaves_while_the_event_loop_is_blocked(stock: End, corrected: End) -> None:
+    for end in stock, corrected:
+        end.channel.send(b"heartbeat")
+    assert not stock.packets
+    assert len(corrected.packets) == 1
+    await asyncio.sleep(0)
+    assert [b"heartbeat" in packet for packet in stock.packets + corrected.packets] == [True, True]
+
+
+async def test_only_a_blocked_event_loop_sends_beyond_the_window(
+    corrected: End, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    window = corrected.sctp._cwnd
+    corrected.channel.send(bytes(2 * window))
+    await asyncio.sleep(0.1)
+    corrected.channel.send(b"heartbeat")
+    assert corrected.sctp._flight_size == window
+    later = asyncio.get_running_loop().time() + 0.1
+    with monkeypatch.context() as patch:
+        patch.setattr(asyncio.get_running_loop(), "time", lambda: later)
+        corrected.channel.send(b"second")
+    assert b"heartbeat" in corrected.packets[-2]
+    assert corrected.sctp._cwnd == window
 
 
 async def test_a_fast_network_gets_a_short_timeout(stock: End, corrected: End) -> None:

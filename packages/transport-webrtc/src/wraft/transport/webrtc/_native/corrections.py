@@ -8,11 +8,12 @@ import asyncio
 import socket
 import struct
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
 from aioice import stun
-from aiortc import RTCPeerConnection
+from aiortc import RTCDataChannel, RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
 from aiortc.rtcsctptransport import (
     SCTP_RTO_MAX,
@@ -32,9 +33,15 @@ _RTO_MIN = 0.2
 """The shortest retransmission timeout, in seconds. aiortc uses the one second of RFC 9260, section
 16, which is long enough for a single lost packet to cause an election."""
 
+_BLOCKED_AFTER = 0.05
+"""The event loop counts as blocked when one of its iterations has taken this many seconds."""
+
 
 class CorrectedAssociation(RTCSctpTransport):
-    """aiortc's SCTP association, with a bounded window, a shorter timeout and two bug fixes."""
+    """aiortc's SCTP association, with a bounded window, shorter delays and two bug fixes."""
+
+    _window_full_at: float | None = None
+    """When a message first had to wait, in this iteration of the event loop."""
 
     @classmethod
     def install(cls, connection: RTCPeerConnection) -> RTCSctpTransport:
@@ -43,6 +50,27 @@ class CorrectedAssociation(RTCSctpTransport):
         assert sctp is not None, "the connection has a data channel"
         sctp.__class__ = cls
         return sctp
+
+    def _data_channel_send(self, channel: RTCDataChannel, data: bytes | str) -> None:
+        super()._data_channel_send(channel, data)
+        # aiortc sends in a task, but a member that applies a backlog blocks the event loop, and
+        # its heartbeats must leave meanwhile. Nothing in these coroutines ever waits.
+        with suppress(StopIteration):
+            self._data_channel_flush().send(None)
+        if not self._outbound_queue:
+            return
+        loop = asyncio.get_running_loop()
+        if self._window_full_at is None:
+            self._window_full_at = loop.time()
+            loop.call_soon(setattr, self, "_window_full_at", None)
+        elif loop.time() - self._window_full_at > _BLOCKED_AFTER:
+            # The acknowledgements that would open the window cannot be read. aiortc still limits
+            # each burst to four packets.
+            window, self._cwnd = self._cwnd, MAX_IN_FLIGHT
+            for step in self._transmit, self._data_channel_flush:
+                with suppress(StopIteration):
+                    step().send(None)
+            self._cwnd = window
 
     async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
         await super()._receive_sack_chunk(chunk)
