@@ -109,11 +109,14 @@ def test_no_value_changes_on_its_way_across(window: Window) -> None:
         "prepend({ row: { id: new Date() } })": "Expected `str`",
         "take({ place: 'A' })": "seat",
         "take('A')": "takes one object",
+        "put({ key: 'a', value: 2n ** 70n })": "",
         "sit({})": "no @command sit",
     }.items():
-        error = run(window, f"try {{ room.do.{call} }} catch (error) {{ return `${{error}}` }}")
+        error = run(window, f"return room.do.{call}.catch(String)")
         assert error.startswith("TypeError")
         assert message in error
+    expect(window.by_id("message")).to_contain_text("no @command sit")
+    assert not run(window, "return 'toString' in room.get().state.numbers")
     assert run(
         window,
         """await room.do.prepend({ row: { id: "a", note: null }, times: undefined });

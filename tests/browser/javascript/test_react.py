@@ -25,6 +25,7 @@ from wraft.web._tools.cli import create_app
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 
+THROW = """  if (room.get().route === "/broken") throw new Error("a typo");\n"""
 MIGRATE = """    holders: dict[str, str] = {}
 
     @staticmethod
@@ -157,6 +158,14 @@ def test_the_view_reloads_without_restarting_the_member(
             edit(project / "view/App.tsx", '"Yours"', '"Mine"')
             expect(seat(window, "A")).to_contain_text("Mine")
             assert window.page.evaluate("window.isSamePage")
+
+            edit(
+                project / "view/App.tsx", "  return (\n    <main>", THROW + "  return (\n    <main>"
+            )
+            window.page.evaluate("location.hash += 'broken'")
+            expect(window.by_id("message")).to_contain_text("a typo. Nothing is lost.")
+            window.page.go_back()
+            expect(seat(window, "A")).to_contain_text("Mine")
 
             edit(project / "src/seats/state.py", "Take a free seat", "Book a seat")
             window.page.wait_for_function("!window.isSamePage")

@@ -34,7 +34,7 @@ function share(old, fresh) {
   });
   const isKept = ([key, value], i) => key === oldKeys[i] && Object.is(value, before[key]);
   if (old === before && entries.length === oldKeys.length && entries.every(isKept)) return old;
-  const object = Object.freeze(Object.fromEntries(entries));
+  const object = Object.freeze(Object.setPrototypeOf(Object.fromEntries(entries), null)); // no "toString"
   const keys = entries.map(([key]) => key);
   const isInOrder = Object.keys(object).every((key, i) => key === keys[i]);
   return isInOrder ? object : new Proxy(object, { ownKeys: () => keys });
@@ -110,12 +110,7 @@ export function mountModule(module, element, python) {
 
   const propose = (name, args = {}) =>
     promise((settle) => {
-      if (args?.constructor !== Object) {
-        throw new TypeError(`room.do.${name} takes one object, with a property for each argument`);
-      }
-      const problem = python.propose(name, args, settle);
-      if (problem === "") throw shownError("NotSaved", "This change was not saved.");
-      if (problem) throw new TypeError(problem);
+      if (!python.propose(name, [args], settle)) return;
       element.dispatchEvent(new Event("raft-proposed", { bubbles: true })); // for last_view.js
       snapshot = undefined;
       if (isBatching) return;

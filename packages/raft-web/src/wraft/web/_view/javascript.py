@@ -50,13 +50,15 @@ def _inexact(value: object, path: tuple[object, ...]) -> Iterator[tuple[object, 
         yield path, str(value).replace("inf", "Infinity")
 
 
-def make_command(state: type, name: str, arguments: dict[str, Any]) -> object:
+def make_command(state: type, name: str, arguments: object) -> object:
     """Convert each argument to its parameter's annotation, and return the command.
 
     :raises TypeError: the command does not exist, or an argument does not fit
     """
     if (method := commands_of(state).get(name)) is None:
         raise TypeError(f"{state.__name__} has no @command {name}")
+    if not isinstance(arguments, dict):
+        raise TypeError(f"room.do.{name} takes one object, with a property for each argument")
     converted = dict(arguments)
     for key in arguments.keys() & (kinds := method.parameter_types):
         try:
@@ -100,17 +102,19 @@ class ModuleRoot:
     def me(self) -> str:
         return encode(_person(self._room.me))
 
-    def propose(self, name: str, arguments: Any, settle: Callable[..., None]) -> str | None:
-        """Propose a command; return why it was not queued. That is "" if the user has been told."""
+    def propose(self, name: str, given: Any, settle: Callable[..., None]) -> bool:
+        """Propose a command, and return whether it was queued. The user is shown any failure."""
         try:
-            command = make_command(type(self._room.state), name, self._plain(arguments.to_py()))
-        except TypeError as error:
-            return str(error)
-        try:
+            try:
+                command = make_command(type(self._room.state), name, *self._plain(given.to_py()))
+            except TypeError as error:
+                self.report(str(error))
+                raise
             self._await(self._room.propose(command), settle)
-        except (RaftError, TypeError):
-            return ""
-        return None
+        except (RaftError, TypeError) as error:
+            settle(None, type(error).__name__, str(error))
+            return False
+        return True
 
     def call(self, name: str, arguments: Any, settle: Callable[..., None] | None = None) -> str:
         """Call a method of the room. If it is asynchronous, `settle` gets the outcome."""

@@ -276,7 +276,7 @@ async def serve_app(
         site.build()
         stop = asyncio.Event()
         loop = asyncio.get_running_loop()
-        for number in (signal.SIGINT, signal.SIGTERM):
+        for number in signal.SIGINT, signal.SIGTERM, getattr(signal, "SIGHUP", signal.SIGTERM):
             with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises an exception
                 loop.add_signal_handler(number, stop.set)
         port = free_port() if port is None else port

@@ -7,12 +7,15 @@ import type { Room } from "./room";
 import "./style.css";
 
 export default function mount(room: Room, element: HTMLElement) {
-  // Synchronously, so that text that was typed while the page was opening finds its field.
-  flushSync(() =>
-    createRoot(element).render(
+  const root = createRoot(element);
+  const draw = () =>
+    root.render(
       <StrictMode>
         <App room={room} />
       </StrictMode>,
-    ),
-  );
+    );
+  // Synchronously, so that text that was typed while the page was opening finds its field.
+  flushSync(draw);
+  // React removes the view after an uncaught error, so try again when something has changed.
+  room.subscribe(() => element.hasChildNodes() || draw());
 }

@@ -4,6 +4,7 @@ import { defineConfig } from "vite";
 export default defineConfig({
   plugins: [react()],
   base: "./",
+  publicDir: false, // Import pictures and fonts instead.
   logLevel: "warn",
   server: {
     origin: process.env.VIEW_ORIGIN, // from `wraft web dev`, whose pages have another origin
