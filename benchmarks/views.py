@@ -1,7 +1,7 @@
 """Compares the cost of one change in a long list in React and in Python: `make bench NAME=views`.
 
-The apps are those of `wraft web new`, with the same State. Each is measured as created, and as the
-guides tune it for long lists. The figure is the main thread's processor time for one change.
+The apps are those of `wraft web new`, with the same State. Each is measured as created, and with
+memoized rows in groups that the browser skips. The figure is the processor time of one change.
 """
 
 import argparse
@@ -23,6 +23,13 @@ from tools.harness.site import build_site, release
 from wraft.web._tools.cli import create_app
 
 FOLDER = ROOT / "build/views"
+GROUPS = """  const groups = [];
+  for (let start = 0; start < rows.length; start += 64) {
+    const style = { contentVisibility: "auto", containIntrinsicSize: "auto 192rem" } as const;
+    groups.push(<div key={start} role="none" style={style}>{rows.slice(start, start + 64)}</div>);
+  }
+  return <ul>{groups}</ul>;
+"""
 EDITS = {
     "in-python": [],
     "in-react": [],
@@ -33,7 +40,7 @@ EDITS = {
         ("src/*/page.py", "items.items()),", "items.items()), grouped=True),"),
     ],
     "in-react-tuned": [
-        ("view/App.tsx", "<li>", '<li style={{ contentVisibility: "auto", minHeight: "3rem" }}>'),
+        ("view/App.tsx", "  return <ul>{rows}</ul>;\n", GROUPS),
     ],
 }
 OPEN = "until(() => document.querySelector('[data-raft=running] #app-root li'), 0)"

@@ -3,7 +3,7 @@
 // An object would list keys such as "12" first and in numeric order, so they are parsed as "~12".
 const NUMERIC_KEY = /[{,]"(?=~*\d+":)/g;
 const mark = (key) => (typeof key === "string" && /^~*\d+$/.test(key) ? `~${key}` : key);
-const unmark = (key) => (/^~+\d+$/.test(key) ? key.slice(1) : key);
+const unmark = (key) => (key[0] === "~" && /^~+\d+$/.test(key) ? key.slice(1) : key);
 const isObject = (value) => typeof value === "object" && value !== null;
 
 function decode(text, old) {
@@ -44,7 +44,7 @@ function share(old, fresh) {
 export function mountModule(module, element, python) {
   const listeners = new Set();
   const shown = new WeakSet(); // errors that the shell has shown to the user
-  let data, me, snapshot, isBatching;
+  let data, state, stateText, me, snapshot, isBatching;
 
   function report(error) {
     if (!error || shown.has(error)) return;
@@ -85,8 +85,11 @@ export function mountModule(module, element, python) {
   function get() {
     if (snapshot) return snapshot;
     data = decode(python.snapshot(), data);
+    const text = python.state(); // Saving a change usually leaves it as it was shown.
+    if (text !== stateText) [state, stateText] = [decode(text, state), text];
     snapshot = {
       ...data,
+      state,
       nameOf: (person, fallback = "") => call("name_of", person, fallback),
       secondsUntil: (when) => call("seconds_until", when),
     };

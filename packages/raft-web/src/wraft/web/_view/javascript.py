@@ -96,8 +96,10 @@ class ModuleRoot:
             for change, number in self._changes.items()
         ]
         facts = {"route": room.route, "canWrite": room.can_write, "isOwner": room.is_owner}
-        lists = {"changes": changes, "people": [*map(_person, room.people)]}
-        return encode({"state": room.optimistic_state, **lists, **facts})
+        return encode({"changes": changes, "people": [*map(_person, room.people)], **facts})
+
+    def state(self) -> str:
+        return encode(self._room.optimistic_state)
 
     def me(self) -> str:
         return encode(_person(self._room.me))

@@ -1,23 +1,24 @@
 // Renders the list. WRaft adds a frame that invites people and shows where the data is saved.
 import { memo, useState, useSyncExternalStore } from "react";
-import type { Item, Room } from "./room";
+import type { Item, Room, State } from "./room";
 
 export function App({ room }: { room: Room }) {
   const { state, canWrite } = useSyncExternalStore(room.subscribe, room.get);
   return (
     <main>
       <h1>My app</h1>
-      <ul>
-        {Object.entries(state.items).map(([id, item]) => (
-          <Row key={id} room={room} id={id} item={item} />
-        ))}
-      </ul>
+      <List room={room} items={state.items} />
       {canWrite && <AddForm room={room} />}
     </main>
   );
 }
 
-// An item that has not changed keeps its identity, so `memo` skips its row.
+// What has not changed keeps its identity, so `memo` skips it.
+const List = memo(function List({ room, items }: { room: Room; items: State["items"] }) {
+  const rows = Object.entries(items).map(([id, item]) => <Row key={id} room={room} id={id} item={item} />);
+  return <ul>{rows}</ul>;
+});
+
 const Row = memo(function Row({ room, id, item }: { room: Room; id: string; item: Item }) {
   return (
     <li>
