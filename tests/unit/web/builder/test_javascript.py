@@ -129,3 +129,23 @@ def test_a_view_cannot_publish_the_whole_project(app: Path, view: str) -> None:
     set_view(app, view)
     with pytest.raises(BuildError, match="needs its own"):
         read_app(app)
+
+
+@pytest.mark.parametrize("folder", ["src", "src/notes/view", "link", "src/link"])
+def test_a_view_cannot_publish_ignored_files_in_src(app: Path, folder: str) -> None:
+    (app / "link").symlink_to(app / "src/notes")
+    (app / "src/link").symlink_to(app / "tests")
+    set_view(app, f"{folder}/main.js")
+    with pytest.raises(BuildError, match="outside src"):
+        read_app(app)
+
+
+@pytest.mark.parametrize("target", [".env", "local.py"])
+def test_a_link_in_a_view_does_not_publish_a_private_file(app: Path, target: str) -> None:
+    set_view(app, "view/main.js")
+    (app / ".gitignore").write_text("local.py\n")
+    (app / "src/notes" / target).write_text("SECRET = 1")
+    (app / "view").mkdir()
+    (app / "view/main.js").touch()
+    (app / "view/words.txt").symlink_to(app / "src/notes" / target)
+    assert list(view_files(read_app(app))) == ["main.js"]

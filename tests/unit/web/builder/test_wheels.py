@@ -199,6 +199,21 @@ def test_hidden_and_ignored_files_are_left_out(
     assert not any(b"SECRET" in data or b"local.py" in data for data in files.values())
 
 
+def test_a_link_does_not_publish_a_hidden_or_ignored_file(build: Build, make_app: MakeApp) -> None:
+    app = make_app(pyproject=ALONE)
+    package = app / "src/tiny"
+    (app / ".gitignore").write_text("local.py\n")
+    (package / ".aws").mkdir()
+    for name in ".env", ".aws/credentials", "local.py":
+        (package / name).write_text("SECRET = 1")
+    links = {"a": ".env", "b": ".aws", "c": "local.py", ".d": "page.py", "public": "__init__.py"}
+    for name, target in links.items():
+        (package / name).symlink_to(target)
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert {"tiny/page.py", "tiny/public"} <= set(wheel.namelist())
+        assert not [name for name in wheel.namelist() if b"SECRET" in wheel.read(name)]
+
+
 @pytest.mark.parametrize("kind", ["repository", "link", "repository that ignores it"])
 def test_an_ignored_file_is_left_out_of_any_folder(
     build: Build, make_app: MakeApp, tmp_path: Path, kind: str

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import tomllib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Annotated, Any, Final
 
@@ -106,6 +106,11 @@ def read_app(folder: Path) -> App:
             f"{folder}/pyproject.toml: the whole folder of `view` is published, so it needs its "
             'own, as in view = "view/main.js"'
         )
+    if Path(table.view).is_relative_to("src") or published.is_relative_to(folder.resolve() / "src"):
+        raise BuildError(
+            f"{folder}/pyproject.toml: the folder of `view` is published even if git ignores its "
+            'files, so it must be outside src, as in view = "view/main.js"'
+        )
     states = project.get("entry-points", {}).get("wraft.states", {})
     return App(
         folder=folder,
@@ -193,11 +198,27 @@ def is_hidden(name: str) -> bool:
     return "/." in f"/{name}"
 
 
-def ignored_by_git(folder: Path) -> set[Path]:
-    """Return the files in a project's `src` that git ignores.
+def private_in(folder: Path) -> Callable[[Path], bool]:
+    """Return a test for a project's hidden and git-ignored files in `src`, and for links to them.
 
     :raises BuildError: git is needed but not installed, or cannot read the repository
     """
+    source = folder / "src"
+    hidden = (one for one in source.rglob("*") if is_hidden(one.relative_to(source).as_posix()))
+    private = _ignored_by_git(folder).union(hidden)
+    targets, top = set(map(os.path.realpath, private)), folder.resolve()
+
+    def is_private(path: Path) -> bool:
+        target = os.path.realpath(path)  # The target of a private link can itself be public.
+        return path in private or (
+            target in targets and Path(target) != top / os.path.relpath(path, folder)
+        )
+
+    return is_private
+
+
+def _ignored_by_git(folder: Path) -> set[Path]:
+    """Return the files in a project's `src` that git ignores."""
 
     def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
         done = subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607

@@ -5,7 +5,7 @@ import subprocess
 
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.inspection import write_types
-from wraft.web._tools.builder.project import App, is_hidden
+from wraft.web._tools.builder.project import App, is_hidden, private_in
 from wraft.web._tools.builder.pyodide import npm_install
 
 
@@ -41,7 +41,7 @@ def view_files(app: App) -> dict[str, bytes]:
             f"The view {app.view} does not exist. Build it first, or set view_source so that "
             "`wraft web build` runs `npm run build`"
         )
-    folder = app.view.parent
+    folder, is_private = app.view.parent, private_in(app.folder)
     paths = {path.relative_to(folder).as_posix(): path for path in sorted(folder.rglob("*"))}
     public = (name for name, path in paths.items() if path.is_file() and not is_hidden(name))
-    return {name: paths[name].read_bytes() for name in public}
+    return {name: paths[name].read_bytes() for name in public if not is_private(paths[name])}

@@ -29,7 +29,7 @@ from uv import find_uv_bin
 
 from wraft.core.unstable import RELEASES
 from wraft.web._tools.builder import BuildError
-from wraft.web._tools.builder.project import files_of, ignored_by_git, is_hidden
+from wraft.web._tools.builder.project import files_of, is_hidden, private_in
 from wraft.web._tools.builder.pyodide import Pyodide
 
 LOCK: Final = "wraft.lock"
@@ -263,14 +263,14 @@ class Wheelhouse:
                 next(one for one in root.iterdir() if ".dist-info" in one.name)
             )
             packed = _files(found)
-            private = [one for one in packed if is_hidden(one) or place / "src" / one in ignored]
+            private = [one for one in packed if is_hidden(one) or is_private(place / "src" / one)]
             if private:
                 self._pyodide.say(f"leaving out hidden or git-ignored files: {', '.join(private)}")
                 wheel.unlink()
                 _packer(found, {one: packed[one] for one in packed if one not in private})(into)
 
-        ignored = ignored_by_git(place)
-        public = (path for path in files_of(place) if path not in ignored)
+        is_private = private_in(place)
+        public = (path for path in files_of(place) if not is_private(path))
         files = {path.relative_to(place).as_posix(): path.read_bytes() for path in public}
         return self._cached(name, _digest(files), build)
 

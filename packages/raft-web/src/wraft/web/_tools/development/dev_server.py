@@ -21,6 +21,7 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 from http import HTTPStatus
 from importlib import resources
+from itertools import filterfalse
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
@@ -37,7 +38,7 @@ from wraft.web._tools.builder.project import (
     default_cache,
     files_of,
     find_root,
-    ignored_by_git,
+    private_in,
     read_app,
 )
 from wraft.web._tools.builder.serve import Site, free_port, response_head
@@ -141,7 +142,7 @@ class DevSite:
 
     def _update(self) -> None:
         """Serve the sources as they are now, unless they have a syntax error."""
-        public = sorted(self._seen.keys() - ignored_by_git(self.path))
+        public = sorted(filterfalse(private_in(self.path), self._seen))
         sources = {path: path.read_bytes() for path in public if path.is_file()}
         error = self._find_syntax_error(sources)
         if error is not None:
