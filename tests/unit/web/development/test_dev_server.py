@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -24,6 +25,13 @@ def port(tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
     for name in ".env", "groceries/.env", "groceries/cluster.key":
         (app / "src" / name).write_text("TOP SECRET")
     (app / "src/groceries/words.txt").write_text("public words")
+    (app / "src/groceries/link.txt").symlink_to(".env")
+    with dev(app) as port:
+        yield port
+
+
+@contextmanager
+def dev(app: Path) -> Iterator[int]:
     command = [sys.executable, "-m", "wraft", "web", "dev", str(app), "--no-open", "--port", "0"]
     # The repository has a cache of wheels.
     with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True) as process:
@@ -53,3 +61,22 @@ def test_only_the_page_with_three_windows_can_frame_the_app(port: int) -> None:
     response, _ = ask(port, "/groceries/", Host=f"window0.wraft-web.localhost:{port}")
     policy = f"frame-ancestors 'self' http://wraft-web.localhost:{port}"
     assert response.headers["Content-Security-Policy"] == policy
+
+
+@pytest.mark.timeout(600)
+def test_only_the_apps_windows_can_read_from_vite(tmp_path: Path) -> None:
+    """By default, Vite lets every page of `localhost` read the whole project."""
+    create_app(tmp_path / "groceries", react=True)
+    with dev(tmp_path / "groceries") as port:
+        vite = re.search(rb"http://127\.0\.0\.1:(\d+)", ask(port, "/groceries/")[1])
+        assert vite is not None
+
+        def may_read(origin: str) -> bool:
+            response, _ = ask(int(vite[1]), "/view/App.tsx", Origin=origin)
+            assert response.status == 200
+            return "Access-Control-Allow-Origin" in response.headers
+
+        for number in range(3):
+            assert may_read(f"http://window{number}.wraft-web.localhost:{port}")
+        for host in "localhost", "127.0.0.1", "window0.wraft-web.localhost", "example.org":
+            assert not may_read(f"http://{host}:3000")

@@ -272,20 +272,22 @@ async def serve_app(
     """
     site = DevSite(app, say)
     async with AsyncExitStack() as stack:
-        if (project := read_app(site.path)).view_source is not None:
-            site.view_server = await stack.enter_async_context(_serve_view(project, say))
-        site.build()
+        try:  # Vite must know the port, so it is reserved until the site is built.
+            reserved = socket.create_server(("127.0.0.1", free_port() if port is None else port))
+        except OSError as error:
+            raise BuildError(f"{error.strerror}: choose another port with --port") from None
+        with reserved:
+            port = int(reserved.getsockname()[1])
+            if (project := read_app(site.path)).view_source is not None:
+                site.view_server = await stack.enter_async_context(_serve_view(project, port, say))
+            site.build()
         stop = asyncio.Event()
         loop = asyncio.get_running_loop()
         for number in signal.SIGINT, signal.SIGTERM, getattr(signal, "SIGHUP", signal.SIGTERM):
             with suppress(NotImplementedError):  # on Windows, where Ctrl-C raises an exception
                 loop.add_signal_handler(number, stop.set)
-        port = free_port() if port is None else port
-        try:
-            server = serve(port=port, site=partial(_answer, site), is_local=True)
-            await stack.enter_async_context(server)
-        except OSError as error:
-            raise BuildError(f"{error.strerror}: choose another port with --port") from None
+        server = serve(port=port, site=partial(_answer, site), is_local=True)
+        await stack.enter_async_context(server)
         windows = f"http://{_SITE}:{server.port}/"
         say(_links(site, server, windows))
         if open_browser:
@@ -297,15 +299,18 @@ async def serve_app(
 
 
 @asynccontextmanager
-async def _serve_view(app: App, say: Callable[[str], None]) -> AsyncGenerator[str, None]:
+async def _serve_view(
+    app: App, page_port: int, say: Callable[[str], None]
+) -> AsyncGenerator[str, None]:
     """Run the app's Vite, and yield its origin. Through npm, no signal would reach it."""
     prepare_view(app, say)
+    pages = (f"http://{name}:{page_port}".removesuffix(":80") for name in (*_HOSTS, "localhost"))
     with socket.create_server(("127.0.0.1", 0)) as probe:
         host, port = probe.getsockname()
     process = await asyncio.create_subprocess_exec(
         *("node", "node_modules/vite/bin/vite.js", f"--host={host}", f"--port={port}"),
         cwd=app.folder,
-        env={**os.environ, "VIEW_ORIGIN": f"http://{host}:{port}"},
+        env={**os.environ, "VIEW_ORIGIN": f"http://{host}:{port}", "PAGE_ORIGINS": " ".join(pages)},
         stdin=asyncio.subprocess.DEVNULL,
     )
     try:

@@ -8,6 +8,7 @@ export default defineConfig({
   logLevel: "warn",
   server: {
     origin: process.env.VIEW_ORIGIN, // from `wraft web dev`, whose pages have another origin
+    cors: { origin: process.env.PAGE_ORIGINS?.split(" ") ?? false }, // No other page may read your files.
     watch: { ignored: ["**/.venv/**", "**/site/**"] },
   },
   build: {
