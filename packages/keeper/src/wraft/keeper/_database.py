@@ -8,7 +8,7 @@ VERSION: Final = 4
 
 # The id of a copy is a hash of `proof`, its secret. `day` is that of the last use: the number of
 # rows that `keeper_days` had then. That table has each date on which the keeper ran, in days since
-# 1970. `owner` is a hash of the address that created the copy, too short to reveal that address.
+# 1970. `owner` is a 16-bit hash of the address that created the copy, which many addresses share.
 # A term has its own checksum, because members who could repair an entry's data must read its term.
 # The totals are the sums of all rows: with one row, all processes would wait for each other.
 _TABLES: Final = """
