@@ -15,10 +15,11 @@ from importlib import resources
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, expect
+from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, Route, expect
 from playwright.sync_api import TimeoutError as TimedOut
 
 from tests.browser.browsers import TIMEOUT
+from tests.browser.shell.conftest import until
 from tests.browser.site import Site
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
@@ -33,6 +34,17 @@ START_OVER_DURING_RELOADS = """() => {
     reloadNext();
     document.querySelector("#start-over").click();
     return outdated.size;
+}"""
+
+STORED_NAMES = "async () => JSON.stringify([localStorage, await indexedDB.databases()])"
+OUTDATED_WHILE_RELOADING = """() => {
+    const source = windows[0].frame.contentWindow;
+    const tell = (data) => dispatchEvent(new MessageEvent("message", { data, source }));
+    tell({ outdated: true });
+    reloadNext();
+    tell({ outdated: true });
+    tell({ screen: "running" });
+    return reloading === source;
 }"""
 
 
@@ -138,6 +150,43 @@ def test_after_a_start_with_empty_data_no_window_waits_for_a_reload(
     page = context.new_page()
     page.goto(f"{site.origins[0]}/windows.html")
     assert page.evaluate(START_OVER_DURING_RELOADS) == 0
+
+
+def test_two_quick_changes_do_not_reload_a_window_just_after_it_has_started(
+    context: BrowserContext, site: Site
+) -> None:
+    """Saving a file can be two changes. The second reload would swallow the user's first click."""
+    file = resources.files("wraft.web._tools.development") / "windows.html"
+    site.add("/windows.html", file.read_bytes())
+    page = context.new_page()
+    page.goto(f"{site.origins[0]}/windows.html")
+    assert not page.evaluate(OUTDATED_WHILE_RELOADING)
+
+
+def test_a_start_with_empty_data_reaches_a_window_that_is_reloading(
+    context: BrowserContext, app: App
+) -> None:
+    page = context.new_page()
+    page.goto(app.url)
+    first, last = window(page, 0), window(page, 2)
+    add(first, "milk")
+    expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
+    link = page.get_by_role("link", name="Alone").first
+    old_link = link.get_attribute("href") or ""
+
+    held: list[Route] = []
+    page.route("**/dev/reload.js", lambda route: held.append(route), times=1)  # noqa: PLW0108
+    app.edit("state.py", "Context, text: str", "Context, text: int")
+    until(page, lambda: held)  # The first window has no script that could receive a message.
+    page.locator("#start-over").click()
+    held[0].fallback()
+
+    expect(link).not_to_have_attribute("href", old_link)
+    for one in (first, last):
+        expect(one.locator("html")).to_have_attribute("data-raft", "running")
+        expect(error(one, "stored data does not fit")).to_be_hidden()
+        stored = one.locator("html").evaluate(STORED_NAMES)
+        assert old_link.partition("#")[2] not in stored
 
 
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:

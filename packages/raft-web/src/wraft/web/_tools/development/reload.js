@@ -9,18 +9,17 @@
   if (navigator.serviceWorker) navigator.serviceWorker.register = () => new Promise(() => {});
 
   // The page opens something new if it finds nothing. Python starts later than this.
-  if (sessionStorage.getItem(START_OVER)) {
+  // Only windows.html can embed this page, so no other site can delete the data with a link.
+  if (sessionStorage.getItem(START_OVER) || (parent !== window && location.search === "?start-over")) {
     sessionStorage.removeItem(START_OVER);
+    history.replaceState(null, "", location.pathname + location.hash);
     localStorage.clear();
+    // Nothing waits for this, because the new data has another key, and so other databases.
     indexedDB.databases().then((all) => all.forEach(({ name }) => indexedDB.deleteDatabase(name)));
   }
 
   function startOver() {
-    if (parent !== window) parent.postMessage({ startOver: true }, "*");
-    else clearAndReload();
-  }
-
-  function clearAndReload() {
+    if (parent !== window) return parent.postMessage({ startOver: true }, "*");
     sessionStorage.setItem(START_OVER, "yes");
     history.replaceState(null, "", location.pathname);
     location.reload();
@@ -126,9 +125,7 @@
       if (document.hasFocus()) focus.call(this, options);
     };
     addEventListener("message", ({ data, source }) => {
-      if (source !== parent) return;
-      if (data === "reload") location.reload();
-      if (data === "start over") clearAndReload();
+      if (source === parent && data === "reload") location.reload();
     });
     const { dataset } = document.documentElement;
     const tell = () => parent.postMessage({ fragment: location.hash, screen: dataset.raft }, "*");
