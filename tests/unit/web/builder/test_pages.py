@@ -69,6 +69,7 @@ def test_the_configuration_is_escaped() -> None:
     read = Reader(made)
     assert [found.get("id") for tag, found in read.elements if tag == "script"] == [
         None,
+        None,
         "raft-config",
         None,
         None,
@@ -95,7 +96,7 @@ def test_names_of_elements_are_unique(attribute: str) -> None:
 TEXTS = [name for name in PARTS if not name.endswith(".png")]
 
 
-@pytest.mark.parametrize("name", [*TEXTS, "page.html", "front.html", "sw.js"])
+@pytest.mark.parametrize("name", [*TEXTS, "page.html", "front.html", "guard.js", "sw.js"])
 def test_no_file_refers_to_another_host(name: str) -> None:
     text = static_part(name).decode().replace('xmlns="http://www.w3.org/2000/svg"', "")
     assert re.findall(r"//\w.*", text) == []

@@ -31,7 +31,9 @@ function downloadAll(sizes, fail) {
   const total = Object.values(sizes).reduce((sum, [compressed]) => sum + compressed, 0);
   let loaded = 0;
   let left = Object.keys(sizes).length;
+  const [stalled] = document.getElementById("raft-stalled").getAnimations();
   const show = () => {
+    if (stalled && root.dataset.raft === "loading") stalled.currentTime = 0;
     field("progress").value = left ? loaded / total : 1;
     // Python takes seconds to start. A full count would look as if the download were stuck.
     field("amount").textContent = left ? `${Math.floor((100 * loaded) / total)} %` : "Starting…";

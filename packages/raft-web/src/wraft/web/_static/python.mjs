@@ -36,9 +36,12 @@ export async function isGzip(response) {
 
 async function plain(response) {
   // Browsers cache the machine code of WebAssembly only for the original response.
-  if (!(await isGzip(response))) return response;
   const headers = { "Content-Type": "application/wasm" };
-  return new Response(response.body.pipeThrough(new DecompressionStream("gzip")), { headers });
+  if (await isGzip(response)) {
+    return new Response(response.body.pipeThrough(new DecompressionStream("gzip")), { headers });
+  }
+  const hasType = response.headers.get("Content-Type") === headers["Content-Type"];
+  return hasType ? response : new Response(response.body, { headers });
 }
 
 // Not with `isGzip`: its clone would take the body through the main thread in small pieces.
@@ -113,6 +116,16 @@ async function load({ pyodide, abi }, shared, read, options) {
   // Pyodide has no option for the WebAssembly. It fetches it before it calls createPyodideModule.
   const { fetch } = globalThis;
   globalThis.fetch = (...request) => (`${request[0]}` === url ? Promise.resolve(wasm) : fetch(...request));
+  // If the WebAssembly does not compile, Pyodide only logs a warning, and waits forever.
+  const { instantiateStreaming } = WebAssembly;
+  const failure = new Promise((_, reject) => {
+    WebAssembly.instantiateStreaming = (...args) => {
+      WebAssembly.instantiateStreaming = instantiateStreaming;
+      const result = instantiateStreaming(...args);
+      result.catch((error) => reject(new Error(`${url} (${error.message})`)));
+      return result;
+    };
+  });
   let trampoline;
   const prepare = async (module) => {
     module.addRunDependency("files");
@@ -126,7 +139,7 @@ async function load({ pyodide, abi }, shared, read, options) {
     await place(module, await shared, true);
     module.removeRunDependency("files");
   };
-  const python = await loadPyodide({
+  const loading = loadPyodide({
     indexURL: pyodide,
     lockFileContents: { info: { abi_version: abi }, packages: {} }, // no packages of Pyodide
     stdLibURL: import.meta.url, // Pyodide needs some file here; the library is in the archives
@@ -137,6 +150,7 @@ async function load({ pyodide, abi }, shared, read, options) {
     },
     ...options,
   });
+  const python = await Promise.race([failure, loading]);
   python._module.HEAP32[trampolinePlace(python._module)] = trampoline;
   return python;
 }

@@ -160,10 +160,16 @@ def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> 
     return (
         f"default-src {own} data: blob:; "
         f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' "
-        f"'{_integrity(_import_map(imports).encode())}'; "
+        f"'{_integrity(_import_map(imports).encode())}' '{_integrity(_guard().encode())}'; "
         f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
         f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
     )
+
+
+def _guard() -> str:
+    """Return the pages' inline script as one line, so that line endings cannot alter its hash."""
+    lines = (line.strip() for line in static_part("guard.js").decode().splitlines())
+    return " ".join(line for line in lines if line and not line.startswith("//"))
 
 
 def _integrity(content: bytes) -> str:
@@ -180,7 +186,7 @@ def _script(value: Mapping[str, Any]) -> str:
 
 
 def _fill(template: str, **values: str) -> str:
-    text = static_part(template).decode()
+    text = static_part(template).decode().replace("{{guard}}", _guard())
     for name, value in values.items():
         text = text.replace(f"{{{{{name}}}}}", value)
     return text

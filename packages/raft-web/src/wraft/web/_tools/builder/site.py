@@ -289,7 +289,7 @@ def _write_pages(
 
     :param views: by the names of the apps
     """
-    names = ("keep_site", "python", "requirements", "room", "view", "preact")
+    names = ("dismiss", "keep_site", "python", "requirements", "room", "view", "preact")
     modules = [f"{static}{name}.mjs" for name in names]
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
