@@ -9,7 +9,7 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import RaftError
+from wraft.core import RaftError, is_keeper
 from wraft.transport.keeper import OtherCopy
 from wraft.web._shell.model.leader_placement import LeaderPlacement
 from wraft.web._shell.storage.cluster_store import has_data
@@ -76,7 +76,10 @@ class Keeping:
         may_decide = status.leader == status.node_id and has_data(status) and not status.closed
         is_due = may_decide and self._storing is None and time.monotonic() >= self._next_attempt
         lacks_copy = any(one.keeper_id not in status.keepers for one in keepers)
-        is_possible = is_due and lacks_copy and all(one.connected for one in keepers)
+        # Without their majority, an empty copy could get no vote, and would only hide the loss.
+        voting = [*filter(is_keeper, status.voters)]
+        can_commit = not voting or 2 * sum(one.keeper_id in voting for one in keepers) > len(voting)
+        is_possible = is_due and lacks_copy and can_commit and all(one.connected for one in keepers)
         if is_possible and self._is_used(status):
             self._next_attempt = time.monotonic() + RETRY_INTERVAL
             self._start()
