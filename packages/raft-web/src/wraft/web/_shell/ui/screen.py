@@ -271,19 +271,20 @@ def _replaced_notice(facts: Facts) -> str:
     noun = facts.noun
     if facts.replacement is None:
         return ""
+    file = f"choose “Save as a file” in the menu, and open that under “Your {noun}s”."
     if facts.replacement == "moved":
         pending = " Everybody who has that will see your pending changes." * facts.has_pending
         return f"This is the old link. The {noun} continues under a new one.{pending}"
     if facts.replacement == "moving" and facts.link_error:
         why = error_text(facts.link_error)
-        return f"This device cannot use the new link: {why}. Nothing is lost."
+        return f"This device cannot use the new link: {why}. Nothing is lost: {file}"
     if facts.replacement == "moving":
         return "Moving to a new link…"
     pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
     return (
         f"{facts.replaced_by or 'Somebody'} made a new link for this {noun}. This one shows "
         f"nothing newer. Ask for the new link.{pending} If it is lost, anyone who still sees the "
-        f"{noun} can choose “Save as a file” in the menu, and open that under “Your {noun}s”."
+        f"{noun} can {file}"
     )
 
 
