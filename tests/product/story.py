@@ -535,6 +535,8 @@ class Story:
             if page.find(button):
                 await person.press(button, "confirm")
                 return
+        if not is_patient and page.find("new-cluster-options"):
+            await person.press("new-cluster-options", "force-new-cluster", "confirm")
 
     async def _decide(self, *, is_patient: bool) -> None:
         """Let one person make a decision that the group must agree on."""
