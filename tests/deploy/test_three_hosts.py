@@ -133,7 +133,7 @@ def test_the_check_page_connects(
         chromium(playwright, setup.port) as browser,
     ):
         page = device(browser).new_page()
-        page.goto(f"https://{HOSTS[1]}/check")  # both servers add the / that is missing
+        page.goto(f"https://{HOSTS[1]}:{setup.port}/check")  # both servers add the missing /
         expect(page.get_by_test_id("answer")).to_contain_text("can connect to others")
 
 

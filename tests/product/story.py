@@ -576,7 +576,8 @@ class Story:
 
 def _is_settled(page: Element) -> bool:
     is_saved = page.text_of("saving").startswith("Saved")
-    return is_saved and not page.find(".banner") and all(row.is_saved for row in rows_of(page))
+    asks = page.find(".banner") or page.text_of("question-title").startswith("Replace")
+    return is_saved and not asks and all(row.is_saved for row in rows_of(page))
 
 
 def _summary(page: Element) -> str:

@@ -100,10 +100,15 @@ class Keeping:
         keepers = self.transport.keepers
         return bool(status.keepers) and 2 * sum(one.connected for one in keepers) <= len(keepers)
 
-    def is_gone(self, status: Status) -> bool:
-        """Whether a majority of the keepers says that it no longer has a copy."""
+    def is_gone(self, status: Status, *, has_waited: bool) -> bool:
+        """Whether a majority of the keepers says that it no longer has this device's copy.
+
+        :param has_waited: the device has had time to learn of a copy that succeeds its own
+        """
         keepers = self.transport.keepers
-        lacking = sum(one.connected and one.keeper_id is None for one in keepers)
+        is_stranded = has_waited and not status.peers.other_clusters
+        ids = [one.keeper_id for one in keepers if one.connected]
+        lacking = sum(one is None or (is_stranded and one not in status.keepers) for one in ids)
         waits = status.leader is None and status.error is None
         return bool(status.keepers) and waits and 2 * lacking > len(keepers)
 

@@ -257,6 +257,9 @@ class Presenter:
         if keeping is not None and not has_app and keeping.is_unreachable:
             error = error or connection.unreachable_keeper_notice(keeping, noun)
         unreadable = self._borrowed and self._borrowed.error
+        has_waited = self.menu.majority.offers
+        is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
+        notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
         return Facts(
             status,
@@ -281,8 +284,8 @@ class Presenter:
             has_keepers=self.network.keepers is not None,
             is_owner=room.is_owner,
             is_kept=keeping is not None,
-            keeper_error=connection.keeper_notice(keeping, status, noun) if keeping else "",
-            is_gone=keeping is not None and keeping.is_gone(status),
+            keeper_error=notice or "",
+            is_gone=is_gone,
             replacement=link.replacement(status),
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,

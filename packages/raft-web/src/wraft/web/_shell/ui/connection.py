@@ -106,13 +106,13 @@ def no_webrtc_notice(status: Status, noun: str) -> str:
     return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
 
 
-def keeper_notice(keeping: Keeping, status: Status, noun: str) -> str:
+def keeper_notice(keeping: Keeping, status: Status, noun: str, *, is_gone: bool) -> str:
     """Say why a majority of the keepers stores no changes; "" if that is not known."""
     keepers = keeping.transport.keepers
     is_closed = status.closed or any(one.is_closed for one in keepers)  # A banner says that.
     if not status.keepers or status.error is not None or is_closed:
         return ""
-    if keeping.is_gone(status):
+    if is_gone:
         return f"The server no longer has this {noun}. This device still has a copy."
     errors = [one.error for one in keepers if one.error]
     return errors[0] if 2 * len(errors) > len(keepers) else ""
