@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
 from pathlib import Path
 
@@ -12,6 +11,7 @@ from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.faults import settle
 from tests.unit.web.shell.test_new_link import has_total, make_link, meet
+from tests.waiting import eventually
 from wraft.core import Status
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Kind
@@ -225,12 +225,12 @@ async def test_saved_does_not_appear_while_a_change_is_pending(devices: Devices)
     await ann.app.member.propose(Add(7))
     await is_saved_on_server(ann)
     await devices.reload(ann)
+    ann.page.window.document.hidden = True  # The bar stays as it was before the election.
     room = ann.app.member
+    await eventually(lambda: room.status.leader is not None and not room.status.recovering)
     room.propose(Add(1))
-    while room.changes:
-        ann.page.draw("bar")
-        assert "You can close" not in ann.page.text("saving")
-        await asyncio.sleep(0)
+    ann.page.draw("bar")
+    assert "Saving…" in ann.page.text("saving")
     await is_saved_on_server(ann)
 
 

@@ -255,7 +255,7 @@ class LinkRotation:
         if CLOSED in admin.metadata:  # An earlier attempt may be using its key already.
             return
         deadline = time.monotonic() + _TIMEOUT  # The next check must include pending changes.
-        while any(one.error is None for one in node.queued) and time.monotonic() < deadline:  # noqa: ASYNC110
+        while any(one.error is None for one in node.queued) and time.monotonic() < deadline:  # noqa: ASYNC110  (the queue has no event)
             await asyncio.sleep(_SETTLE_DELAY)
         try:  # The new link starts from a snapshot, and the old one cannot be reopened.
             await admin.backup(timeout=_TIMEOUT)

@@ -227,7 +227,7 @@ class MemberRoom(BaseRoom):
         elif self._refusal:
             self._document.messages.dismiss(self._refusal)  # The user has read it.
         self._refusal = ""
-        if not self._is_used and self._document.was_touched():  # An app may propose by itself.
+        if not self._is_used and self._document.was_touched():  # An app may propose unprompted.
             self._is_used = True
             self._store.note_use()
 

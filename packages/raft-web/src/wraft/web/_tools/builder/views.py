@@ -24,7 +24,7 @@ def build_view(app: App, say: Say) -> None:
     """Run the script "build". It runs every time, so neither types nor bundle can be stale."""
     prepare_view(app, say)
     command = [shutil.which("npm") or "npm", "run", "--silent", "build"]
-    done = subprocess.run(command, cwd=app.folder, capture_output=True, text=True, check=False)  # noqa: S603
+    done = subprocess.run(command, cwd=app.folder, capture_output=True, text=True, check=False)  # noqa: S603  (the app's own build)
     if done.returncode:
         raise BuildError(f"`npm run build` failed in {app.folder}:\n{done.stdout}{done.stderr}")
 
