@@ -231,8 +231,9 @@ class QueueStorage(Protocol):
     """Stores the commands of ``Node.enqueue`` by number, separately from the journal.
 
     A change must be durable when the call returns. A lossy storage may lose the newest changes in a
-    crash, and with them the latest commands. No command is applied twice, unless 256 other clients
-    have written before the restart. A ``dict`` is a valid, in-memory QueueStorage.
+    crash, and with them the latest commands. If one of those was already sent, it may still be
+    applied, even after later ones. No command is applied twice, unless 256 other clients have
+    written before the restart. A ``dict`` is a valid, in-memory QueueStorage.
     """
 
     def items(self) -> Iterable[tuple[int, bytes]]:

@@ -151,6 +151,8 @@ class SimulatedMember:
         """Whether it runs from a cloned journal without knowing it."""
         self.queue_storage = SimulatedQueueStorage()
         """Its queued commands, which survive restarts."""
+        self.lost_commands: set[int] = set()
+        """The names of pending commands that a lossy ``queue_storage`` has lost."""
         self.queue: DurableQueue | None = None
         self.on_queue_result: Callable[[int, Any], None] = lambda _name, _result: None
         """Called with the name of a queued command, and its result or error."""
@@ -242,8 +244,10 @@ class SimulatedMember:
         self.driver = None
         self._completed.clear()
         self.storage.crash(loses_records=loses_records)
-        if self.queue_storage.lossy:
-            self.queue_storage.take_back(self.incarnation % 4)
+        if self.queue_storage.lossy and self.queue is not None:
+            lost = self.queue_storage.take_back(self.incarnation % 4)
+            queued = self.queue.commands
+            self.lost_commands.update(queued[key].command.name for key in lost if key in queued)
 
     def _compare(self, restored: Restored) -> None:
         durable = self.storage.durable

@@ -263,11 +263,14 @@ class SimulatedQueueStorage:
     def __delitem__(self, number: int) -> None:
         self._changes.append((number, self._records.pop(number)))
 
-    def take_back(self, count: int) -> None:
-        """Undo the last ``count`` changes."""
+    def take_back(self, count: int) -> list[int]:
+        """Undo the last ``count`` changes, and return the numbers of the records that are lost."""
+        lost = []
         for number, record in reversed(self._changes[len(self._changes) - count :]):
             if record is None:
                 del self._records[number]
+                lost.append(number)
             else:
                 self._records[number] = record
         self._changes.clear()
+        return lost

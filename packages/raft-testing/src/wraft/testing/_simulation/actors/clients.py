@@ -3,7 +3,7 @@
 from abc import abstractmethod
 from collections.abc import Callable
 from functools import partial
-from itertools import pairwise
+from itertools import combinations
 from random import Random
 from typing import Any
 
@@ -275,9 +275,12 @@ class QueueWriters(Actor):
         order = self._cluster.histories[-1].exactly_once.order
         positions = {name: position for position, name in enumerate(order)}
         for member_name, names in self._added.items():
-            lost = set(names) - positions.keys() - self._unknown
-            if lost and not self._cluster.members[member_name].queue_storage.lossy:
+            unstored = self._cluster.members[member_name].lost_commands
+            if lost := set(names) - positions.keys() - self._unknown - unstored:
                 raise InvariantViolated("queue order", f"{member_name} lost {sorted(lost)}")
-            applied = [positions[name] for name in names if name in positions]
-            if any(later < earlier for earlier, later in pairwise(applied)):
-                raise InvariantViolated("queue order", f"{member_name} has {names} at {applied}")
+            applied = [name for name in names if name in positions]
+            for earlier, later in combinations(applied, 2):
+                # The next start cannot wait for a command that it does not know, and that may
+                # still be in the network.
+                if positions[later] < positions[earlier] and earlier not in unstored:
+                    raise InvariantViolated("queue order", f"{later} overtook {earlier}")
