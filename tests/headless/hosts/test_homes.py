@@ -111,6 +111,25 @@ async def test_bench_runs_behind_nat_symmetric_nat_and_blocked_udp(homes: Homes)
     await run_bench(c, iterations=1)
 
 
+async def test_a_devices_only_list_connects_two_homes_and_is_not_stored(
+    homes: Homes, tmp_path: Path
+) -> None:
+    for host in "ab":
+        await homes.hosts.add_nat(host, is_symmetric=True)
+    await homes.serve(keeper_host=homes.domain)
+    a = await homes.open("a", "todo/")
+    await a.wait_for_selector("html[data-raft=running]", state="attached")
+    b = await homes.open("b", f"todo/#{a.url.partition('#')[2]}")
+    await b.wait_for_selector("html[data-raft=running]", state="attached")
+    await b.fill(".new-todo", "milk")
+    await b.press(".new-todo", "Enter")
+    await a.locator(".todo-list li", has_text="milk").wait_for()
+    lines: list[str] = []
+    command = (*WRAFT, "keeper", "list", tmp_path / "keeper")
+    listing = await homes.hosts.run("server", *command, on_line=lines.append)
+    assert (await listing.wait(), lines[1:]) == (0, [])
+
+
 async def test_direct_connections_outlive_the_server_and_heal_silently(homes: Homes) -> None:
     server = await homes.serve(keeper_host=homes.domain)
     _, b, _ = await homes.form_bench("direct")
