@@ -67,7 +67,7 @@ class Person:
             return Element("html")
         page = await self.device.look()
         self._story.note_reached(page)
-        if (key := self._key_shown()) and not self._is_visiting:
+        if (key := self.key_shown()) and not self._is_visiting:
             if self.key and key not in self._story.keys:
                 self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
                 self._unannounced = key
@@ -83,7 +83,7 @@ class Person:
             self._has_fragile_changes = "Only this tab has them" in page.text_of("message")
         return page
 
-    def _key_shown(self) -> str:
+    def key_shown(self) -> str:
         found = re.match("#([0-9a-f]{32})", self.device.fragment or "")
         return found[1] if found else ""
 
@@ -314,7 +314,7 @@ class Person:
         try:
             await self.press("confirm")
             await self._story.wait(1)
-            self._story.check_kind(self._key_shown(), self.key)
+            self._story.check_kind(self.key_shown(), self.key)
         finally:
             await self.do_close(0)
             self._is_visiting = False
@@ -397,7 +397,7 @@ class Person:
         try:
             await self.device.open(address)
             await self._story.wait(3)
-            return self._key_shown(), await self.look()
+            return self.key_shown(), await self.look()
         finally:
             await self.do_close(0)
             self._is_visiting = False

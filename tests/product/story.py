@@ -277,11 +277,11 @@ class Story:
         for name, person in self._people.items():
             if (seen := _summary(page := await person.look())) != self._seen.get(name, ""):
                 self._seen[name] = seen
-                self.note(f"    {name} at {person.key[:4]}: {seen}")
+                self.note(f"    {name} at {(person.key_shown() or person.key)[:4]}: {seen}")
                 if any(reason in seen for reason in self._false_reasons):
                     raise BrokenPromise("the page tells the truth", seen)
                 if self.must_be_on_server(person, page):
-                    await self._check_has_copy(person.key)
+                    await self._check_has_copy(person.key_shown() or person.key)
         if self.world.errors:
             raise BrokenPromise("no uncaught exception", self.world.errors[0])
 
