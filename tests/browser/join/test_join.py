@@ -117,8 +117,9 @@ def test_a_pyscript_page_shares_a_poll(
         expect(ann.get_by_test_id("code")).to_have_attribute("src", re.compile("svg"))
         ann.get_by_role("button", name="Done").click()
 
-        ben = open_page(elsewhere(link, "b"))
+        ben = open_page(elsewhere(link, "b").replace("#", "%23"))  # as a messenger damages it
         ben.get_by_role("button", name="Pizza: 1").click()
+        assert ben.url == elsewhere(link, "b")
         ann.get_by_role("button", name="Pizza: 2").click()
         expect(ann.get_by_test_id("message")).to_contain_text("You have voted for this already.")
         expect(ann.get_by_test_id("saving")).to_contain_text("2 devices")
