@@ -1,4 +1,4 @@
-"""`wraft doctor` examines a running member, a stopped one, and the place for a new one."""
+"""`wraft doctor` examines a running member and a stopped one."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, Result
+from tests.headless.processes import Cluster, Result
 from wraft.node._errors import ExitCode
 
 
@@ -34,12 +34,4 @@ def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:
     found = problems(member.call("doctor", "--json"))
     assert found == (["cluster"] if cluster.introducer else ["cluster", "address"])
     assert stopped.node_id in member.call("doctor").out
-    # The options are those with which it was started.
-    assert problems(stopped.call("doctor", *stopped.options, "--json")) == ["member"]
-
-
-@pytest.mark.slow
-def test_a_new_member_is_examined_before_its_start(cluster: Cluster) -> None:
-    new = MemberProcess(cluster.directory / "new", *cluster.options, "--listen", "127.0.0.1:0")
-    assert problems(new.call("doctor", *new.options, "--json")) == []
-    assert not new.directory.exists()
+    assert problems(stopped.call("doctor", "--json")) == ["member"]

@@ -69,17 +69,6 @@ def test_all_steps_work(introducer: IntroducerProcess) -> None:
     assert examine(introducer.url) == (STEPS, {})
 
 
-def test_one_of_two_introducers_works(introducer: IntroducerProcess) -> None:
-    introducer.start()
-    urls = ["wss://nowhere.invalid/v1", introducer.url]
-    result = wraft("doctor", *(f"--introducer={url}" for url in urls))
-    first, second, summary = result.out.split("\n\n")[:3]
-    assert first.startswith(f"{urls[0]}\nPROBLEM  name")
-    assert second.startswith(f"{urls[1]}\nok       name")
-    assert f"Members can meet through {introducer.url}." in summary
-    assert "1 problem found." in result.out
-
-
 def test_an_mqtt_broker(broker: Mosquitto) -> None:
     steps = ["name", "port", "broker", "data channel", "reach"]
     assert examine(broker.url) == (steps, {})

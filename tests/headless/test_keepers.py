@@ -83,9 +83,10 @@ def test_processes_that_never_run_together_share_their_data(processes: Processes
         assert response.status == 200
     assert "1 of 1 keepers here" in bob.run("status")
     assert "  keeper\n" in bob.run("members list")
-    assert "ok       cluster" in bob.call("doctor").out
+    findings = bob.call("doctor").out
+    assert "ok       cluster" in findings
+    assert "has the copy @" in findings
     assert bob.stop() == 0
-    assert "has the copy @" in bob.call("doctor", *bob.options).out
 
     ann.start()
     assert ann.run("get", "eggs") == "a secret of bob\n"

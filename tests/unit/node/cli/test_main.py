@@ -145,7 +145,9 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"introducer {KEY * 2}",
         f"introducer --stun-url turn://ann:{KEY[:16]}@example.org",
         f"keeper list {KEY}",
-        f"doctor --listen {KEY}",
+        f"doctor --data {KEY}",
+        f"doctor --data data/{KEY}",
+        f"doctor --introducer {KEY}",
         f"doctor --keeper ws://127.0.0.1:9/keeper/v1?token={KEY}",
         f"web dev {KEY}",
         f"web serve {KEY}",
@@ -162,10 +164,8 @@ def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
     assert KEY[:16] not in printed
 
 
-@pytest.mark.parametrize("command", ["run --state coordination", "doctor"])
 @pytest.mark.parametrize("arguments", [f"--data {KEY}", f"--data data/{KEY.upper()}"])
 def test_the_key_cannot_name_a_data_directory(
-    command: str,
     arguments: str,
     capsys: pytest.CaptureFixture[str],
     monkeypatch: pytest.MonkeyPatch,
@@ -173,7 +173,7 @@ def test_the_key_cannot_name_a_data_directory(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("WRAFT_KEY", KEY)
-    assert main([*command.split(), *arguments.split()]) == ExitCode.USAGE
+    assert main(["run", "--state", "coordination", *arguments.split()]) == ExitCode.USAGE
     printed = "".join(capsys.readouterr())
     assert "--data contains the cluster key" in printed
     assert KEY not in printed.lower()

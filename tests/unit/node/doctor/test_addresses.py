@@ -1,14 +1,10 @@
 """What `wraft doctor` says about addresses and clocks."""
 
-import socket
-
 import pytest
 
-from tools.harness.ports import free_ports
 from wraft.node._doctor.environment import (
     check_addresses,
     check_clocks,
-    check_listening,
 )
 from wraft.transport.common import AddressReport
 
@@ -36,16 +32,6 @@ def test_a_server_that_is_down_is_named_once() -> None:
     ]
     (finding,) = check_addresses(reports)
     assert finding.text == "a at 127.0.0.1:1: Connection refused."
-    assert list(check_addresses(reports, own_port=1)) == [], "it is this one, before its start"
-
-
-def test_before_a_start_one_member_that_answers_is_enough() -> None:
-    gone = AddressReport(address="127.0.0.1:1", owner="a", error="Connection refused")
-    answers = AddressReport(address="127.0.0.1:2", owner="b", member="b")
-    *_, finding = check_addresses([answers, gone], own_port=3)
-    assert finding.text.endswith("It may have been removed.")
-    assert not finding.is_problem
-    assert [finding.is_problem for finding in check_addresses([gone], own_port=3)] == [True]
 
 
 def test_an_address_of_another_member_is_a_problem() -> None:
@@ -57,13 +43,6 @@ def test_an_address_of_another_member_is_a_problem() -> None:
 def test_a_member_with_a_new_disk_may_have_the_address_of_its_predecessor() -> None:
     report = AddressReport(address="127.0.0.1:1", owner="db-00000000", member="db-11111111")
     assert not any(finding.is_problem for finding in check_addresses([report]))
-
-
-async def test_a_port_in_use_is_a_problem() -> None:
-    address = f"127.0.0.1:{free_ports(1)[0]}"
-    assert not (await check_listening(address)).is_problem
-    with socket.create_server(("127.0.0.1", int(address.split(":")[1]))):
-        assert "the address is in use" in (await check_listening(address)).text
 
 
 @pytest.mark.parametrize("ahead, text", [(90.0, "90 seconds ahead"), (-90.0, "90 seconds behind")])

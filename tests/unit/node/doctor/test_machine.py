@@ -14,11 +14,10 @@ from wraft.node._doctor.environment import check_disk_speed, check_free_space, c
 
 
 def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    new = tmp_path / "not" / "created" / "yet"
     monkeypatch.setattr(environment, "SLOW_WRITE", 1e9)
-    assert not check_disk_speed(new).is_problem
+    assert not check_disk_speed(tmp_path).is_problem
     monkeypatch.setattr(environment, "SLOW_WRITE", 0)
-    assert check_disk_speed(new).is_problem
+    assert check_disk_speed(tmp_path).is_problem
     assert list(tmp_path.iterdir()) == []
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from wraft.node._cli.doctor import examine_running
+from wraft.node._cli.doctor import examine_member
 from wraft.node._process import member_process
 
 pytestmark = pytest.mark.real_clock
@@ -21,7 +21,7 @@ async def test_it_waits_until_there_is_space(
         waiting = asyncio.create_task(member_process.wait_until_writable(disk))
         await asyncio.sleep(0.1)
         assert not waiting.done()
-        findings = await asyncio.to_thread(lambda: list(examine_running(disk)))
+        findings = await asyncio.to_thread(lambda: list(examine_member(disk)))
         assert {finding.subject for finding in findings if finding.is_problem} == {"member", "disk"}
         assert findings[0].text.startswith(
             "The member will restart as soon as its disk is writable"

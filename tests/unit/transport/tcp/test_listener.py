@@ -6,9 +6,8 @@ import socket
 
 import pytest
 
-from wraft.transport.tcp import Listener
 from wraft.transport.tcp._addresses import Address
-from wraft.transport.tcp._listener import is_any
+from wraft.transport.tcp._listener import Listener, is_any
 
 pytestmark = pytest.mark.real_clock
 

@@ -3,7 +3,7 @@
 import asyncio
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -152,7 +152,7 @@ def run(options: Options, **given: Any) -> ExitCode:
         state=load_state(state_name),
         state_name=state_name,
         cluster_key="\n".join(cluster_keys(options.key_file)),
-        network=read_network(given),
+        network=_read_network(given),
         data_directory=directory,
         name=given["name"],
         config=Config(
@@ -180,23 +180,24 @@ def _state_name(name: str | None, directory: Path) -> str:
     return identity.state
 
 
-def read_network(given: Mapping[str, Any], *, may_be_empty: bool = False) -> Network:
-    """Return the network that the options describe.
-
-    :param may_be_empty: accept options that specify no transport
-    :raises InvalidArgument: they are incomplete or malformed
-    """
-    introducers = given["introducer"] or os.environ.get(INTRODUCER_VARIABLE, "").split()
+def check_urls(introducers: Iterable[str], keepers: Iterable[str]) -> None:
+    """:raises InvalidArgument: a value of `--introducer` or `--keeper` is malformed"""
     for one in introducers:
         if not is_introducer_address(one):
             raise InvalidArgument(
                 f"--introducer: {one} is not an address like ws://localhost:8765/v1"
             )
-    for one in given["keeper"]:
+    for one in keepers:
         if not is_keeper_address(one):
             raise InvalidArgument(
                 f"--keeper: {one} is not an address like wss://example.org/keeper/v1"
             )
+
+
+def _read_network(given: Mapping[str, Any]) -> Network:
+    """:raises InvalidArgument: the network options are incomplete or malformed"""
+    introducers = given["introducer"] or os.environ.get(INTRODUCER_VARIABLE, "").split()
+    check_urls(introducers, given["keeper"])
     network = Network(
         listen=given["listen"],
         join=given["join"] or (),
@@ -205,7 +206,7 @@ def read_network(given: Mapping[str, Any], *, may_be_empty: bool = False) -> Net
         introducer_token_file=given["introducer_token_file"],
         keeper=tuple(dict.fromkeys(given["keeper"])),
     )
-    if not may_be_empty and not (introducers or network.uses_tcp or network.keeper):
+    if not (introducers or network.uses_tcp or network.keeper):
         raise InvalidArgument(
             "no way to reach other members: pass --join HOST:PORT,... for TCP, --keeper URL or "
             f"--introducer ws://HOST:PORT/v1, or set {INTRODUCER_VARIABLE}"

@@ -1,6 +1,5 @@
 """Checks of a member's environment: its machine, and the addresses of the other members."""
 
-import asyncio
 import os
 import resource
 import shutil
@@ -9,7 +8,6 @@ import tempfile
 import threading
 import time
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import suppress
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from statistics import median
@@ -31,13 +29,10 @@ _ADVICE: Final = (
 """The advice for an error message that contains each of these strings."""
 
 
-def check_addresses(
-    reports: Sequence[AddressReport], own: str = "", own_port: int | None = None
-) -> Iterator[Finding]:
+def check_addresses(reports: Sequence[AddressReport], own: str = "") -> Iterator[Finding]:
     """Report which members answer at which addresses, and which addresses fail.
 
     :param own: the id of this member
-    :param own_port: the port that this member will listen on, or None if it is already running
     """
     found: dict[str, list[str]] = {}
     for report in reports:
@@ -51,41 +46,18 @@ def check_addresses(
     for member, addresses in found.items():
         this = " (this member)" if member == own else ""
         yield Finding("address", f"{member}{this} answers at {' and '.join(addresses)}.")
-    yield from _failures([report for report in reports if not report.member], found, own, own_port)
+    yield from _failures([report for report in reports if not report.member], found)
 
 
-def _failures(
-    failed: Sequence[AddressReport], found: Collection[str], own: str, own_port: int | None
-) -> Iterator[Finding]:
+def _failures(failed: Sequence[AddressReport], found: Collection[str]) -> Iterator[Finding]:
     known = {place for report in failed if report.owner for place in _places(report.address)}
     for report in failed:
         address, owner, error = report.address, report.owner, report.error
         if owner in found:
             continue  # It has several addresses, and one is enough.
-        if own_port is not None and (owner == own != "" or _is_here(address, own_port)):
-            continue  # This member is not running yet.
         if owner or not known.intersection(_places(address)):
             name = f"{owner} at {address}" if owner else address
-            if owner and found and own_port is not None:
-                # Only a running member knows who was removed.
-                yield Finding("address", f"{name}: {error}. It may have been removed.")
-            else:
-                yield Finding("address", f"{name}: {error}.", _advice(error))
-
-
-async def check_listening(listen: str) -> Finding:
-    """Check whether a member could listen on this address now."""
-    from wraft.transport.tcp import Listener  # noqa: PLC0415  loads slowly
-    from wraft.transport.tcp.unstable import parse_address  # noqa: PLC0415  loads slowly
-
-    listener = Listener(parse_address(listen, listen=True), asyncio.Protocol)
-    try:
-        await listener.start()
-    except OSError as error:
-        advice = "Stop the program that is using the port, or choose another port with --listen."
-        return Finding("address", f"This member {error.strerror}.", advice)
-    await listener.stop()
-    return Finding("address", f"This member can listen on {listen}.")
+            yield Finding("address", f"{name}: {error}.", _advice(error))
 
 
 def _advice(error: str) -> str:
@@ -93,15 +65,6 @@ def _advice(error: str) -> str:
         if words in error:
             return advice
     return "Check the log of the member at that address."
-
-
-def _is_here(address: str, own_port: int) -> bool:
-    """Whether this is a port of this machine, on which the member will listen."""
-    for family, host, port in _places(address):
-        with socket.socket(family) as test, suppress(OSError):
-            test.bind((host, 0))  # works only with an address of this machine
-            return port == own_port
-    return False
 
 
 def _places(address: str) -> set[tuple[int, str, int]]:
@@ -159,7 +122,7 @@ def check_disk_speed(directory: Path) -> Finding:
 def _time_writes(directory: Path) -> Finding:
     times = []
     try:
-        with tempfile.TemporaryFile(dir=_existing(directory), buffering=0) as file:
+        with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
             for _ in range(_WRITES):
                 start = time.perf_counter()
                 file.write(bytes(4096))
@@ -179,7 +142,7 @@ def _time_writes(directory: Path) -> Finding:
 
 def check_free_space(directory: Path) -> Finding:
     """Compare the free space with the size of the journal."""
-    free = shutil.disk_usage(_existing(directory)).free
+    free = shutil.disk_usage(directory).free
     needed = MIN_FREE + 2 * journal_bytes(directory)
     text = f"{free / 1e9:.1f} GB are free."
     if free >= needed:
@@ -203,8 +166,3 @@ def check_open_files(pid: int | None) -> Finding:
         f"The process may open only {limit} files, and each connection needs one.",
         f"Run `ulimit -n {MIN_FILES}` before `wraft run`, or set LimitNOFILE= in its service file.",
     )
-
-
-def _existing(directory: Path) -> Path:
-    """Return the directory, or where it will be created."""
-    return next(path for path in (directory, *directory.absolute().parents) if path.is_dir())

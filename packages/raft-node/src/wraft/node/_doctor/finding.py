@@ -25,8 +25,6 @@ class Finding(msgspec.Struct, frozen=True):
     """What was checked, in a word."""
     text: str
     advice: str = ""
-    introducer: str = ""
-    """The introducer that this is about, if the member uses several."""
 
     @property
     def is_problem(self) -> bool:
@@ -213,19 +211,18 @@ def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Findi
             yield Finding("introducer", f"{one.address}: {one.error}", advice)
 
 
-def check_keepers(keepers: Sequence[KeeperInfo], status: Status | None) -> Iterator[Finding]:
-    """Check each keeper. `status` is None if the member is not running."""
-    voters = status.voters if status else ()
+def check_keepers(keepers: Sequence[KeeperInfo], status: Status) -> Iterator[Finding]:
+    """Check each keeper."""
     for keeper in keepers:
         advice = ""
         if not keeper.connected:
             advice = "Check its address, and that `wraft introducer --keep DIR` runs there."
         elif keeper.error:
             advice = "Check that keeper's log and limits."
-        elif voters and not keeper.only_relays and keeper.keeper_id not in voters:
+        elif status.voters and not keeper.only_relays and keeper.keeper_id not in status.voters:
             advice = "It has no vote. `wraft members keep` gives it one, if there is a leader."
         yield Finding("keeper", f"{describe_keeper(keeper)} {keeper.error or ''}".strip(), advice)
-    for peer, error in status.peers.incompatible.items() if status else ():
+    for peer, error in status.peers.incompatible.items():
         if is_keeper(peer):
             yield Finding("keeper", f"{peer}: {error}.", "Ask its operator what has happened.")
 

@@ -4,8 +4,7 @@ The members find each other by their addresses and need no introducer.
 """
 
 from wraft.transport.tcp._client_connection import ClientConnection
-from wraft.transport.tcp._listener import Listener
 from wraft.transport.tcp._peers import TcpEvent
 from wraft.transport.tcp._transport import TcpTransport
 
-__all__ = ["ClientConnection", "Listener", "TcpEvent", "TcpTransport"]
+__all__ = ["ClientConnection", "TcpEvent", "TcpTransport"]
