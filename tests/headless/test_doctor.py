@@ -31,7 +31,6 @@ def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:
     assert problems(member.call("doctor", "--json")) == []
 
     stopped.stop()
-    found = problems(member.call("doctor", "--json"))
-    assert found == (["cluster"] if cluster.introducer else ["cluster", "address"])
+    assert problems(member.call("doctor", "--json")) == ["cluster"]
     assert stopped.node_id in member.call("doctor").out
     assert problems(stopped.call("doctor", "--json")) == ["member"]

@@ -35,7 +35,6 @@ from wraft.node._service.rights import Caller, Guard
 WORKER = Rights(read=("config/",), write=("jobs/",))
 FOR_ADMINS = (
     r.GetStatus,
-    r.ProbeAddresses,
     r.ChangeMembers,
     r.Keep,
     r.Transfer,

@@ -9,8 +9,7 @@ import pytest
 
 from tests.unit.transport.tcp.clients.test_tcp_client import Client, serve
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member, connected
-from wraft.transport.tcp import TcpTransport
+from tests.unit.transport.tcp.members import TIMEOUT, Member, connected
 from wraft.transport.tcp.unstable import NoMemberFound
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
@@ -62,12 +61,6 @@ async def test_a_refusal_counts_although_other_machines_of_the_name_are_down(
         async with Client(name(members), key="f" * 32).connect():
             pass
     assert error.value.is_final
-
-
-async def test_a_probe_finds_all_members_of_a_name(members: list[Member]) -> None:
-    reports = await TcpTransport(KEY, join=name(members)).probe()
-    found = [report.member for report in reports if report.address == name(members)]
-    assert found == [member.node_id for member in members]
 
 
 async def test_a_member_joins_all_members_of_a_name(

@@ -25,8 +25,6 @@ from wraft.node._cli.subcommand import (
 from wraft.node._client.command_connection import call_member
 from wraft.node._data_directory import read_identity
 from wraft.node._doctor.environment import (
-    check_addresses,
-    check_clocks,
     check_disk_speed,
     check_free_space,
     check_open_files,
@@ -34,10 +32,10 @@ from wraft.node._doctor.environment import (
 from wraft.node._doctor.finding import Finding, examine_report
 from wraft.node._errors import WAITING_FOR_DISK, ExitCode, RequestFailed
 from wraft.node._member.network import Network
-from wraft.node._member.requests import GetStatus, ProbeAddresses
+from wraft.node._member.requests import GetStatus
 from wraft.node._service.control_socket import LocalConnector
 from wraft.node._stuck_entry import describe_unfinished, skip_advice, unfinished_entry
-from wraft.transport.common import AddressReport, new_key
+from wraft.transport.common import new_key
 from wraft.transport.common.unstable.dialing import loopback_address
 from wraft.transport.keeper import KeeperInfo
 from wraft.transport.keeper.unstable import is_keeper_address
@@ -96,9 +94,8 @@ def examine_member(directory: Path) -> Iterator[Finding]:
     if index := unfinished_entry(directory):
         yield Finding("entry", describe_unfinished(index), skip_advice(index, directory))
         return
-    member = LocalConnector(directory)
     try:
-        report = call_member(member, GetStatus())
+        report = call_member(LocalConnector(directory), GetStatus())
     except RequestFailed as error:
         if error.error == WAITING_FOR_DISK:
             yield Finding("member", f"{error}.".capitalize(), "Make sure that the disk has space.")
@@ -112,21 +109,12 @@ def examine_member(directory: Path) -> Iterator[Finding]:
     yield Finding("member", f"{report.status.node_id} is running as process {report.pid}.")
     yield from examine_report(report)
     yield from _examine_machine(directory, report.pid)
-    reports = call_member(member, ProbeAddresses())
-    yield from _examine_addresses(reports, own=report.status.node_id)
 
 
 def _examine_machine(directory: Path, pid: int | None) -> Iterator[Finding]:
     yield check_disk_speed(directory)
     yield check_free_space(directory)
     yield check_open_files(pid)
-
-
-def _examine_addresses(reports: Sequence[AddressReport], *, own: str) -> Iterator[Finding]:
-    yield from check_addresses(reports, own)
-    answers = [report for report in reports if report.member]
-    if answers:
-        yield check_clocks(answers)
 
 
 # --- an introducer --------------------------------------------------------------------------------

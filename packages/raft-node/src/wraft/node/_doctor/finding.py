@@ -73,7 +73,10 @@ def check_cluster(report: Report) -> Finding:
     elif status.peers.lagging_members:
         advice = f"Check the disk and the load of {', '.join(status.peers.lagging_members)}."
     elif lost:
-        advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
+        advice = (
+            f"Start {', '.join(lost)} again, with the same command even if its disk was lost. If "
+            "it is running, this member's log says why it cannot be reached."
+        )
     elif level is Level.SAFE or (
         status.leader and (status.keepers or status.configuration.target_size == 1)
     ):

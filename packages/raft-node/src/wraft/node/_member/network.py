@@ -5,14 +5,14 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.core import InvalidConfig, NodeId, Transport
-from wraft.transport.common import AddressReport, CombinedTransport
+from wraft.core import InvalidConfig, Transport
+from wraft.transport.common import CombinedTransport
 from wraft.transport.common.unstable import PartTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
 from wraft.transport.webrtc import TransportEvent
@@ -172,19 +172,6 @@ def describe_keeper(keeper: KeeperInfo) -> str:
     expiry = f" The copy is deleted after {keeper.days} days without use." if keeper.days else ""
     share = keeper.used_bytes / max(keeper.max_bytes, 1)
     return f"{keeper.url} has the copy {keeper.keeper_id}, which is {share:.0%} full.{expiry}"
-
-
-async def probe_addresses(
-    transport: Transport, members: Collection[NodeId] = ()
-) -> list[AddressReport]:
-    """Report who answers at each known TCP address. The list is empty without TCP.
-
-    :param members: the current members, if known, so that addresses of removed ones are skipped
-    """
-    from wraft.transport.tcp import TcpTransport  # noqa: PLC0415  loads slowly
-
-    parts = [part for part in parts_of(transport) if isinstance(part, TcpTransport)]
-    return [report for part in parts for report in await part.probe(members)]
 
 
 # --- optional features of transports --------------------------------------------------------------

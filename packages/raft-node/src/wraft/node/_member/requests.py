@@ -47,11 +47,11 @@ from wraft.core.unstable import (
 )
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
-from wraft.node._member.network import IntroducerTransport, for_operator, probe_addresses
+from wraft.node._member.network import IntroducerTransport, for_operator
 from wraft.node._service.queries import Queries
 from wraft.node._service.rights import Caller, Guard, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
-from wraft.transport.common import AddressReport, JsonDecoder, PeerStats
+from wraft.transport.common import JsonDecoder, PeerStats
 from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
 from wraft.transport.webrtc import IntroducerStatus
 
@@ -250,21 +250,6 @@ class GetStatus(Request[Report], frozen=True):
             connections=member.peer_stats(),
             storage_bytes=journal_bytes(member.data_directory) if member.data_directory else 0,
         )
-
-
-class ProbeAddresses(Request[list[AddressReport]], frozen=True):
-    """Connects to all known addresses, and reports who answers at each."""
-
-    for_admins = is_read_only = True
-
-    timeout: Seconds = 10.0
-
-    async def run(self, member: AnyMember, _caller: Caller) -> list[AddressReport]:
-        status = member.node.status()
-        members = {*status.voters, *status.learners}
-        if members:
-            members |= {status.node_id, *status.connected}
-        return await probe_addresses(member.transport, members)
 
 
 # --- the cluster ----------------------------------------------------------------------------------

@@ -15,7 +15,6 @@ from wraft.transport.common._combined import CombinedTransport
 from wraft.transport.common._decoding import JsonDecoder
 from wraft.transport.common._events import (
     AddressFailed,
-    AddressReport,
     ConnectionFailed,
     LossReason,
     OlderIncarnationSeen,
@@ -30,7 +29,6 @@ from wraft.transport.common._settings import ConnectionSettings
 
 __all__ = [
     "AddressFailed",
-    "AddressReport",
     "CombinedTransport",
     "ConnectionFailed",
     "ConnectionSettings",

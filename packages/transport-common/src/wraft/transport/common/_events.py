@@ -104,20 +104,6 @@ class PeerStats(msgspec.Struct, frozen=True):
     """The latest ping's round-trip time in seconds, or None before the first pong."""
 
 
-class AddressReport(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of probing an address, for troubleshooting."""
-
-    address: str
-    owner: str = ""
-    """The member that advertises this address, or "" if none does."""
-    member: str = ""
-    """The member that answered, or "" if none did."""
-    error: str = ""
-    """Why no member answered."""
-    clock_ahead: float = 0.0
-    """How many seconds its clock is ahead of this machine's."""
-
-
 # ------------------------------------------------------------------------ the functions of the user
 
 

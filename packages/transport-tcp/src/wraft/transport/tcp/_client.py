@@ -4,23 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import time
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Final
 
-from msgspec.structs import replace
-
-from wraft.transport.common import AddressReport, ConnectionSettings
+from wraft.transport.common import ConnectionSettings
 from wraft.transport.common.unstable import ClientToken, Verdict
 from wraft.transport.common.unstable.framing import FrameError
-from wraft.transport.tcp._addresses import (
-    Address,
-    AddressBook,
-    Addresses,
-    parse_address,
-    parse_addresses,
-)
+from wraft.transport.tcp._addresses import Address, AddressBook, Addresses, parse_addresses
 from wraft.transport.tcp._certificates import Keyring, Tls, anonymous_tls
 from wraft.transport.tcp._client_connection import ClientConnection
 from wraft.transport.tcp._connection import CONNECT_TIMEOUT, TlsConnection, explain
@@ -197,9 +188,6 @@ class _Attempt:
         """The other end has a different cluster key, or does not know the token."""
         self.token_ended = ""
         """Why the token is not valid any more, if a member has said so with its proof."""
-        self.report = AddressReport(address=str(address))
-        """The member, if any, that proved the cluster key at this address."""
-        self._sent_at = 0.0
         self._own = own
         self._prover = prover
         self._settings = settings
@@ -233,7 +221,6 @@ class _Attempt:
         if isinstance(self._prover, ClientToken):
             connection.send_control(encode_hello(self._prover, self._own, *connection.ends))
             return
-        self._sent_at = time.time()
         identity = Identity(
             role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
         )
@@ -271,12 +258,6 @@ class _Attempt:
             except NotAccepted:
                 self.is_refused = True
                 raise
-            between = (self._sent_at + time.time()) / 2
-            self.report = replace(
-                self.report,
-                member=identity.member,
-                clock_ahead=identity.clock - between if identity.clock else 0.0,
-            )
             return identity.member
         answer = decode_answer(frame, self._prover, self._own, *connection.ends)
         if answer.member is not None:
@@ -316,84 +297,3 @@ async def _end(attempts: Collection[asyncio.Task[ClientConnection]]) -> None:
     for result in await asyncio.gather(*attempts, return_exceptions=True):
         if isinstance(result, ClientConnection):
             result.close("another member was faster")
-
-
-# ------------------------------------------------------------------------------------------- probes
-
-
-_PROBE_TIMEOUT: Final = 3.0
-"""Seconds that an address has to answer."""
-
-
-async def probe(
-    keyring: Keyring,
-    addresses: Iterable[Address],
-    book: Mapping[str, Addresses],
-    members: Collection[str] = (),
-) -> list[AddressReport]:
-    """Connect to all these addresses, and to those that the members who answer know.
-
-    :param addresses: the addresses that the user specified
-    :param book: the addresses learned from members
-    :param members: probe only these members, as address books also list removed ones. If empty,
-        probe all
-    """
-    owners = dict.fromkeys(map(str, addresses), "")
-    reports: dict[str, list[AddressReport]] = {}
-    _add(owners, book, members)
-    while waiting := owners.keys() - reports.keys():
-        books: list[Mapping[str, Addresses]] = []
-        found = await asyncio.gather(*(_probe(one, keyring, books.append) for one in waiting))
-        for address, each in zip(waiting, found, strict=True):
-            reports[address] = [replace(r, address=address, owner=owners[address]) for r in each]
-        for told in books:
-            _add(owners, told, members)
-    return [report for address in owners for report in reports[address]]
-
-
-async def _probe(
-    address: str, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
-) -> list[AddressReport]:
-    """Return a report for each member at the IP addresses of a name, or else one failure."""
-    try:
-        async with asyncio.timeout(_PROBE_TIMEOUT):
-            endpoints = await _resolve(parse_address(address))
-    except ValueError as error:
-        return [AddressReport(address=address, error=str(error))]
-    except OSError as error:
-        return [AddressReport(address=address, error=explain(error))]
-    reports = await asyncio.gather(*(_probe_endpoint(one, keyring, learn) for one in endpoints))
-    members = {report.member: report for report in reports if report.member}
-    reason = "; ".join(dict.fromkeys(report.error for report in reports))
-    return list(members.values()) or [AddressReport(address=address, error=reason)]
-
-
-async def _probe_endpoint(
-    endpoint: Address, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
-) -> AddressReport:
-    attempt = _Attempt(
-        endpoint,
-        endpoint,
-        secrets.token_hex(8),
-        keyring,
-        ConnectionSettings(),
-        learn=learn,
-        on_message=lambda _: None,
-        on_ended=lambda _: None,
-    )
-    try:
-        async with asyncio.timeout(_PROBE_TIMEOUT):
-            client_connection = await attempt.connect(keyring.tls)
-        client_connection.close("the probe has ended")
-    except OSError as error:
-        if not attempt.report.member:  # Otherwise it is a member that takes no more clients.
-            return replace(attempt.report, error=explain(error))
-    return attempt.report
-
-
-def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collection[str]) -> None:
-    for member, entry in book.items():
-        if members and member not in members:
-            continue
-        for address in entry.addresses:
-            owners[address] = owners.get(address) or member

@@ -202,7 +202,7 @@ class ServedClients:
                 call()
 
         on_closed: list[Callable[[], None]] = []
-        connection.send_control(_encode(book))  # First: a probe leaves after the handshake.
+        connection.send_control(_encode(book))
         client = ClientConnection(
             connection,
             own=self._member,

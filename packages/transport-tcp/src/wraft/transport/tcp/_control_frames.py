@@ -23,7 +23,6 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 
 from wraft.transport.common import JsonDecoder
 from wraft.transport.common.unstable import (
-    MAX_COUNT,
     TOKEN_ID,
     Admission,
     ClientToken,
@@ -68,8 +67,6 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     connection: Token
     """A random name of the connection. The server chooses it."""
     incarnation: Incarnation | None = None
-    clock: Annotated[float, msgspec.Meta(ge=0, le=MAX_COUNT)] = 0.0
-    """The sender's Unix time, for diagnosing clock skew, or 0 if it is not disclosed."""
 
 
 class PeerInfo(msgspec.Struct, frozen=True, kw_only=True):

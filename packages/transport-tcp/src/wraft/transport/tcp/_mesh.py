@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import time
 from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import Final
@@ -243,7 +242,6 @@ class Mesh:
             process=self._process,
             connection=name,
             incarnation=self._fence.own,
-            clock=time.time(),
         )
         prover = self._keyring.prover_of(connection.protocol)
         connection.send_control(prover.encode(identity, *connection.ends))

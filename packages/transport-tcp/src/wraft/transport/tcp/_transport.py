@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from wraft.transport.common import AddressReport, ConnectionSettings, PeerStats
+from wraft.transport.common import ConnectionSettings, PeerStats
 from wraft.transport.common.unstable.member_transport import MemberTransport
-from wraft.transport.tcp._addresses import (
-    Address,
-    AddressBook,
-    OwnAddresses,
-    parse_address,
-    parse_addresses,
-)
+from wraft.transport.tcp._addresses import Address, OwnAddresses, parse_address, parse_addresses
 from wraft.transport.tcp._certificates import Keyring
-from wraft.transport.tcp._client import probe
 from wraft.transport.tcp._client_connection import Admit, ClientConnection, Served, admit_none
 from wraft.transport.tcp._listener import Listener, is_any
 from wraft.transport.tcp._mesh import Interest, Mesh
@@ -132,17 +125,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             raise RuntimeError("the transport is not started")
         self._mesh.clients.serve = serve
         self._mesh.clients.admit = admit
-
-    async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
-        """Probe every known address, including this member's own, and report who answers.
-
-        This works before `start`, too, and takes a few seconds if an address does not answer.
-
-        :param members: probe only these members, since others may be gone. If empty, probe all
-        """
-        book = AddressBook("", self._addresses)
-        known = book if self._mesh is None else self._mesh.book
-        return await probe(self._keyring, self._join, known.entries, members)
 
     async def stop(self) -> None:
         """Close everything. Idempotent."""
