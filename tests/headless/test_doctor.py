@@ -11,11 +11,10 @@ from wraft.node._errors import ExitCode
 
 
 def problems(result: Result) -> list[str]:
-    """Return the subjects of all problems. Those of the machine are not the cluster's."""
+    """Return the subjects of all problems. Those of the disk are not the cluster's."""
     findings = json.loads(result.out)["findings"]
     assert result.code == (ExitCode.FAILED if any(f["advice"] for f in findings) else 0)
-    machine = {"disk", "files"}
-    return [f["subject"] for f in findings if f["advice"] and f["subject"] not in machine]
+    return [f["subject"] for f in findings if f["advice"] and f["subject"] != "disk"]
 
 
 @pytest.fixture

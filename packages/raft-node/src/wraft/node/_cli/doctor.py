@@ -24,11 +24,7 @@ from wraft.node._cli.subcommand import (
 )
 from wraft.node._client.command_connection import call_member
 from wraft.node._data_directory import read_identity
-from wraft.node._doctor.environment import (
-    check_disk_speed,
-    check_free_space,
-    check_open_files,
-)
+from wraft.node._doctor.disk import check_disk_speed, check_free_space
 from wraft.node._doctor.finding import Finding, examine_report
 from wraft.node._errors import WAITING_FOR_DISK, ExitCode, RequestFailed
 from wraft.node._member.network import Network
@@ -51,7 +47,7 @@ from wraft.transport.webrtc.unstable import address_with_token, public_address
 def doctor(options: Options, **network: Any) -> ExitCode:
     """Diagnose problems and suggest fixes.
 
-    With --data, it checks a member, its cluster and its machine. With --introducer, it checks each
+    With --data, it checks a member, its cluster and its disk. With --introducer, it checks each
     step of connecting to a browser and reports the first one that fails.
     """
     findings: list[Finding] = []
@@ -104,17 +100,11 @@ def examine_member(directory: Path) -> Iterator[Finding]:
             yield Finding("member", f"{identity.node_id} is not running.", advice)
         else:
             raise
-        yield from _examine_machine(directory, None)
-        return
-    yield Finding("member", f"{report.status.node_id} is running as process {report.pid}.")
-    yield from examine_report(report)
-    yield from _examine_machine(directory, report.pid)
-
-
-def _examine_machine(directory: Path, pid: int | None) -> Iterator[Finding]:
+    else:
+        yield Finding("member", f"{report.status.node_id} is running as process {report.pid}.")
+        yield from examine_report(report)
     yield check_disk_speed(directory)
     yield check_free_space(directory)
-    yield check_open_files(pid)
 
 
 # --- an introducer --------------------------------------------------------------------------------

@@ -1,7 +1,6 @@
-"""Checks of a member's machine."""
+"""Checks of a member's disk."""
 
 import os
-import resource
 import shutil
 import tempfile
 import threading
@@ -18,8 +17,6 @@ SLOW_WRITE: Final = 0.05
 """Seconds for one durable write. Above this, every change of the cluster is noticeably slow."""
 MIN_FREE: Final = 100 * 2**20
 """The free bytes required in addition to the space for the journal and a snapshot."""
-MIN_FILES: Final = 1024
-"""Every connection uses a file descriptor, including those of clients and unauthenticated peers."""
 DISK_TIMEOUT: Final = 10.0
 """Seconds after which the measurement of a disk gives up."""
 
@@ -68,21 +65,3 @@ def check_free_space(directory: Path) -> Finding:
     if free >= needed:
         return Finding("disk", text)
     return Finding("disk", text, f"Free some space: the member needs {needed / 1e9:.1f} GB.")
-
-
-def check_open_files(pid: int | None) -> Finding:
-    """Compare the limit of open files with what many connections need.
-
-    :param pid: the member's process, or None for a process started from this environment
-    """
-    if pid is not None and hasattr(resource, "prlimit"):
-        limit, _ = resource.prlimit(pid, resource.RLIMIT_NOFILE)
-    else:
-        _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)  # `wraft run` raises the soft one.
-    if limit == resource.RLIM_INFINITY or limit >= MIN_FILES:
-        return Finding("files", "The process may open enough files.")
-    return Finding(
-        "files",
-        f"The process may open only {limit} files, and each connection needs one.",
-        f"Run `ulimit -n {MIN_FILES}` before `wraft run`, or set LimitNOFILE= in its service file.",
-    )
