@@ -47,7 +47,7 @@ _LONGEST_SECONDS: Final = 10.0
 """For all rounds of one measurement: a busy machine does fewer."""
 _BATCH: Final = 50
 _LIMITS: Final = Limits(
-    copy_bytes=10**9, total_bytes=10**15, address_copies=0, days=0, rooms=0, room_members=0
+    copy_bytes=10**9, total_bytes=10**15, address_copies=0, days=0, room_members=0
 )
 
 

@@ -105,7 +105,7 @@ class VirtualServer:
             return
         total = 1 if full else 2**30
         limits = Limits(
-            copy_bytes=2**24, total_bytes=total, address_copies=99, days=0, rooms=99, room_members=9
+            copy_bytes=2**24, total_bytes=total, address_copies=99, days=0, room_members=9
         )
         self._process = Process(CURRENT.get().machine)
         self._introducer = Introducer(IntroducerLimits())

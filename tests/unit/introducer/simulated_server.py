@@ -15,7 +15,6 @@ ANN, BOB, CLEO = "a" * 16, "b" * 16, "c" * 16
 SMALL = Limits(
     message_bytes=1024,
     room_members=2,
-    rooms=2,
     connections=5,
     rate=2.0,
     burst=8,

@@ -12,7 +12,7 @@ from wraft.introducer._limits import TokenBucket
         ({"message_bytes": 1023}, "message_bytes is 1023, but must be int >= 1024"),
         ({"message_bytes": 2**20 + 1}, "message_bytes is 1048577, but must be int <= 1048576"),
         ({"room_members": 1}, "room_members is 1, but must be int >= 2"),
-        ({"rooms": True}, "rooms is True, but must be int"),
+        ({"connections": True}, "connections is True, but must be int"),
         ({"rate": float("nan")}, "rate is nan, but must be float > 0"),
         ({"join_seconds": float("inf")}, "join_seconds is inf, but must be float <= 86400"),
         ({"pong_seconds": "10"}, "pong_seconds is '10', but must be float"),

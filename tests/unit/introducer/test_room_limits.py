@@ -9,7 +9,6 @@ from tests.unit.introducer.simulated_server import (
     BOB,
     CLEO,
     LEAVE,
-    OTHER_ROOM,
     SMALL,
     SimulatedServer,
     join,
@@ -30,16 +29,6 @@ def test_a_full_room_refuses_members_until_one_leaves() -> None:
     assert receive(ann) == receive(bob) == []
     server.send(bob, LEAVE)
     server.join(CLEO)
-
-
-def test_a_full_introducer_refuses_rooms_until_one_is_empty() -> None:
-    server = SimulatedServer(SMALL)
-    ann, _, cleo = server.join(ANN), server.join(ANN, OTHER_ROOM), server.connect()
-    server.send(cleo, join(CLEO, "c" * 64))
-    assert refusal(cleo) == ("too_many_rooms", 4007)
-    server.join(BOB, OTHER_ROOM)
-    server.send(ann, LEAVE)
-    server.join(CLEO, "c" * 64)
 
 
 def test_a_frame_over_the_limit_in_bytes_is_refused() -> None:

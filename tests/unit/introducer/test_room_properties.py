@@ -24,7 +24,6 @@ pytestmark = pytest.mark.slow
 LIMITS = Limits(
     message_bytes=1024,
     room_members=3,
-    rooms=2,
     connections=8,
     rate=4.0,
     burst=30,
@@ -194,7 +193,7 @@ class RandomClients(RuleBasedStateMachine):
         assert len(set(joined)) == len(joined), "two connections for one member of a room"
         names = [room for room, _ in joined]
         counts = self.server.introducer.counts()
-        assert counts.rooms == len(set(names)) <= LIMITS.rooms
+        assert counts.rooms == len(set(names)) <= LIMITS.connections
         assert counts.members == len(joined)
         assert all(names.count(name) <= LIMITS.room_members for name in names)
         assert counts.connections <= LIMITS.connections

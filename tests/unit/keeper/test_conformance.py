@@ -17,9 +17,7 @@ from wraft.keeper import _copies as copies
 from wraft.keeper._copies import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
 from wraft.keeper._group_commit import open_database
 
-LIMITS = Limits(
-    copy_bytes=10**9, total_bytes=10**12, address_copies=1, days=30, rooms=1, room_members=2
-)
+LIMITS = Limits(copy_bytes=10**9, total_bytes=10**12, address_copies=1, days=30, room_members=2)
 ROOMS = (b"a" * 32, b"b" * 32)
 HEADER = Header("cluster")
 

@@ -306,23 +306,17 @@ async def test_a_wrong_date_deletes_no_copy(
                     assert (await ann.ask(ann.hello())).keeper_id is not None
 
 
-@pytest.mark.parametrize(
-    "limits, room, sentence",
-    [({"rooms": 1}, 1, "too busy"), ({"room_members": 2}, 0, "2 open windows")],
-)
-async def test_rooms_and_their_members_are_limited(
-    limits: dict[str, int], room: int, sentence: str, tmp_path: Path
-) -> None:
+async def test_the_members_of_a_room_are_limited(tmp_path: Path) -> None:
     async with (
-        keeper(tmp_path, **limits) as server,
+        keeper(tmp_path, room_members=2) as server,
         KeeperClient(server.port) as ann,
         KeeperClient(server.port, member="bob") as bob,
-        KeeperClient(server.port, room, "eve") as eve,
+        KeeperClient(server.port, 0, "eve") as eve,
     ):
         await ann.enter()
         await bob.enter()
         await eve.send(eve.hello())
-        assert sentence in (await last_refusal(eve)).message
+        assert "2 open windows" in (await last_refusal(eve)).message
 
 
 async def test_the_introducer_counts_connections_and_checks_origins(tmp_path: Path) -> None:

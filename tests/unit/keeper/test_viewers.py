@@ -93,17 +93,16 @@ async def test_a_viewer_has_one_request_at_a_time_and_creates_no_copy(tmp_path: 
 
 async def test_viewers_and_members_have_limits_of_their_own(tmp_path: Path) -> None:
     async with (
-        keeper(tmp_path, "--keep-room-viewers=2", room_members=2, rooms=1) as server,
+        keeper(tmp_path, "--keep-room-viewers=2", room_members=2) as server,
         KeeperClient(server.port) as one,
         KeeperClient(server.port) as two,
     ):
         await one.watch()
         await two.watch()
         await eventually(lambda: server.metrics.keeper["viewers"] == 2)
-        for room in 0, 1:
-            async with KeeperClient(server.port, room) as third:
-                await third.watch()
-                assert (await last_refusal(third)).reason == "limit"
+        async with KeeperClient(server.port) as third:
+            await third.watch()
+            assert (await last_refusal(third)).reason == "limit"
         async with KeeperClient(server.port) as ann, KeeperClient(server.port, 0, "bob") as bob:
             assert await ann.enter() == await bob.enter()
 

@@ -21,9 +21,7 @@ from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 SETTINGS = ConnectionSettings(ping_interval=0.05, dead_after=60)
-LIMITS = Limits(
-    copy_bytes=2**24, total_bytes=2**28, address_copies=9, days=30, rooms=9, room_members=9
-)
+LIMITS = Limits(copy_bytes=2**24, total_bytes=2**28, address_copies=9, days=30, room_members=9)
 
 Tamper = Callable[[frames.KeeperFrame], Sequence[frames.KeeperFrame]]
 

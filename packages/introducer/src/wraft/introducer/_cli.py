@@ -158,10 +158,7 @@ def read_options(given: Mapping[str, Any]) -> Options:
     """Check the parameters of `introducer` against each other, or raise `click.UsageError`."""
     with_turn = given["turn_url"] or given["turn_secret_file"]
     try:
-        # Each room has a connection, so only that limit needs an option.
-        limits = Limits(
-            rooms=max(1, given["connections"]), **{name: given[name] for name in _LIMITS}
-        )
+        limits = Limits(**{name: given[name] for name in _LIMITS})
         ice_servers = IceServers(
             stun_urls=given["stun_url"],
             turn_urls=given["turn_url"],

@@ -38,7 +38,6 @@ class Code(StrEnum):
     NOT_JOINED = "not_joined"
     ALREADY_JOINED = "already_joined"
     ROOM_FULL = "room_full"
-    TOO_MANY_ROOMS = "too_many_rooms"
     TOO_LARGE = "too_large"
     TOO_FAST = "too_fast"
     REPLACED = "replaced"
@@ -57,7 +56,6 @@ CLOSE_CODES: Mapping[Code, int] = MappingProxyType(
         Code.NOT_JOINED: 4004,
         Code.ALREADY_JOINED: 4005,
         Code.ROOM_FULL: 4006,
-        Code.TOO_MANY_ROOMS: 4007,
         Code.TOO_LARGE: 4008,
         Code.TOO_FAST: 4009,
         Code.REPLACED: 4010,

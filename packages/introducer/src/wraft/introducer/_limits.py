@@ -25,7 +25,6 @@ class Limits(Struct, frozen=True, kw_only=True):
     room_members: Annotated[int, Meta(ge=2, le=1000)] = 128
     """Members per room. Each join sends a frame to every other member, so a full room needs 16,000
     frames to rejoin after a restart. The default matches `wraft.core.Config.max_members`."""
-    rooms: Count = 4000
     connections: Count = 4000
     """Concurrent connections, including those that have not joined a room."""
     address_connections: Count = 1000

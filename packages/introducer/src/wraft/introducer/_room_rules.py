@@ -294,19 +294,13 @@ class Introducer:
             )
 
     def _check_vacancy(self, room: RoomMembers) -> None:
-        """Reject a new member if its room is full, or would be one room too many."""
+        """Reject a new member if its room is full."""
         limits = self._limits
         if len(room) >= limits.room_members:
             raise RejectionError(
                 Code.ROOM_FULL,
                 f"The room has reached its limit of {limits.room_members} members. Close one of its"
                 " windows and try again, or start another cluster.",
-            )
-        if not room and len(self._rooms) >= limits.rooms:
-            raise RejectionError(
-                Code.TOO_MANY_ROOMS,
-                f"The introducer has reached its limit of {limits.rooms} rooms. Try again later, or"
-                " run your own introducer.",
             )
 
     def _charge(self, connection: ClientSocket, size: int, now: float) -> None:

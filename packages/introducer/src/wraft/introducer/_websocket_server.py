@@ -104,7 +104,6 @@ async def _run_keeper(
         address_percent=keeping.address_percent,
         days=keeping.days,
         room_viewers=keeping.room_viewers,
-        rooms=limits.rooms,
         room_members=limits.room_members,
     )
     try:

@@ -56,7 +56,7 @@ def delete(location: str, ids: Sequence[str]) -> int:
     if unknown := [one for one in ids if one not in rooms]:
         print(f"wraft keeper: there is no copy {unknown[0]}. Nothing was deleted", file=sys.stderr)
         return 1
-    limits = Limits(copy_bytes=0, total_bytes=0, address_copies=0, days=0, rooms=0, room_members=0)
+    limits = Limits(copy_bytes=0, total_bytes=0, address_copies=0, days=0, room_members=0)
     for keeper_id in ids:
         room = rooms[keeper_id]
         transaction = Transaction(database, limits, (room,), today=0)

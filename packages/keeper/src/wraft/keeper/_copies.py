@@ -87,13 +87,11 @@ class Limits(Struct, frozen=True, kw_only=True):
     """New copies per day for one client address."""
     days: int
     """Copies that are unused for this many days are deleted. 0 keeps them forever."""
-    rooms: int
-    """Rooms that have connected members at the same time."""
     room_members: int
     address_percent: int = 5
     """The share of the space for all copies that one client address has created."""
     room_viewers: int = 1000
-    """Concurrent viewers per cluster. `rooms` applies separately to the rooms that have viewers."""
+    """Concurrent viewers per cluster."""
 
 
 class RejectionError(Exception):

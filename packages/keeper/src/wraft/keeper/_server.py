@@ -293,8 +293,6 @@ class KeeperServer:
             )
         name = bytes.fromhex(frames.room_of(hello.public_key))
         room = self._rooms.get(name) or _Room(name)
-        if not room.members and len(self._rooms) >= self._limits.rooms:
-            raise RejectionError("limit", "The keeper is too busy. Try again in a minute.")
         if (older := room.members.get(hello.member)) is not None:
             self._leave(older)
             self._end(older, RejectionError("replaced", "This member has reconnected."))

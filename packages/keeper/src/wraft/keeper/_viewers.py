@@ -82,8 +82,6 @@ class Viewers:
         if len(audience.viewers) >= self._limits.room_viewers:
             raise RejectionError("limit", "Too many people are viewing this. Try again later.")
         if not audience.viewers:
-            if len(self._rooms) >= self._limits.rooms:
-                raise RejectionError("limit", "The keeper is too busy. Try again in a minute.")
             self._rooms[room] = audience
             audience.task = self._loop.create_task(self._serve(room, audience))
         viewer = ViewerConnection(room, send)

@@ -178,7 +178,7 @@ def test_an_attempt_that_takes_too_long_is_given_up(opens: bool) -> None:
 # ----------------------------------------------------------------------------------------- refusals
 
 
-@pytest.mark.parametrize("code", ["room_full", "too_many_rooms", "too_many_connections", "new"])
+@pytest.mark.parametrize("code", ["room_full", "too_many_connections", "new"])
 def test_after_a_refusal_that_can_change_it_tries_again_slowly(code: str) -> None:
     client = make()
     client.on_opened()

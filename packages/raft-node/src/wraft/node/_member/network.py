@@ -210,7 +210,6 @@ _ADVICE: Final = {
     "again at each attempt, so a new token in it needs no restart.",
     "bad_protocol": "Update the older of the two programs.",
     "room_full": "Stop any members that are not needed.",
-    "too_many_rooms": "Raise --connections of the introducer, or use another one.",
     "too_many_connections": "Raise --connections or --address-connections of the introducer.",
     "replaced": "If another process runs this member, stop one of the two.",
 }
