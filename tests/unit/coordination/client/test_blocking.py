@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.coordination.client.members import member
 from tests.waiting import eventually
-from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry, Put
+from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry
 from wraft.coordination._client.connection import NodeConnection
 from wraft.core import Node
 
@@ -36,7 +36,6 @@ async def test_keys() -> None:
         cluster.transaction(Check("a", revision + 1), Delete("a"))
         assert not cluster.delete("a")
         assert cluster.entries().entries == ()
-        assert cluster.propose_many([Put("b", "1")]) == [cluster.entry("b").revision]
 
     await in_thread(program)
 

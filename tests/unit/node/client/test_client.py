@@ -15,11 +15,11 @@ from tools.harness.ports import free_ports
 from wraft.coordination import (
     BlockingCluster,
     Cluster,
-    Conflict,
     Coordination,
     Entry,
     Put,
 )
+from wraft.coordination._state.commands import CONFLICT
 from wraft.core import CommandFailed, NoLeader, Overloaded, Stopped, TooLarge
 from wraft.core._state_machine.sessions import MAX_CLIENTS
 from wraft.core.errors import StateFailed
@@ -54,15 +54,15 @@ async def test_a_client_has_the_calls_of_a_member() -> None:
 
 async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
     async with cluster() as members, members.client() as client:
-        for calls in Cluster(client), Cluster(members.members[0].node):
+        for calls in client, members.members[0].node:
             puts = [Put("n", str(number)) for number in range(3000)]
             *revisions, conflict, last = await calls.propose_many(
                 [*puts, Put("n", "new", revision=0), Put("n", "last")]
             )
-            assert isinstance(conflict, Conflict)
+            assert conflict == CONFLICT
             assert isinstance(last, int)
             assert revisions == list(range(last - 3000, last))
-            assert await calls.get("n") == "last"
+            assert await Cluster(calls).get("n") == "last"
             assert await calls.propose_many([]) == []
 
 

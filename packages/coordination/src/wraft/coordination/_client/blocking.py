@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import Future
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
@@ -13,11 +13,9 @@ from wraft.coordination._client.cluster import Cluster
 from wraft.coordination._client.connection import MemberConnection, connect
 from wraft.coordination._client.leases import Lease
 from wraft.coordination._client.watches import Mirror
-from wraft.coordination._errors import Conflict
-from wraft.coordination._state.commands import Delete, Operation, Put
+from wraft.coordination._state.commands import Operation
 from wraft.coordination._state.queries import Entries, Holder
 from wraft.coordination._state.store import Entry
-from wraft.core import RaftError
 
 if TYPE_CHECKING:  # Clients should not have to import the Raft implementation.
     from wraft.core import Node
@@ -138,11 +136,6 @@ class BlockingCluster:
     def transaction(self, *operations: Operation) -> int:
         """See `Cluster.transaction`."""
         return self._connection.call(lambda: self._cluster.transaction(*operations))
-
-    def propose_many(self, writes: Iterable[Put | Delete]) -> list[int | Conflict | RaftError]:
-        """See `Cluster.propose_many`."""
-        listed = tuple(writes)  # Do not run a generator in the connection's thread.
-        return self._connection.call(lambda: self._cluster.propose_many(listed))
 
     def add(self, key: str, amount: int = 1) -> int:
         """See `Cluster.add`."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from wraft.coordination._client.claims import Lock, Queue
@@ -28,8 +28,6 @@ from wraft.core import NoLeader, OutcomeUnknown, RaftError
 if TYPE_CHECKING:  # Clients should not have to import the Raft implementation.
     from wraft.core import Node
 T = TypeVar("T")
-
-_CONFLICT = "a condition was false, so nothing was changed: read again and retry"
 
 
 class Cluster:
@@ -127,18 +125,6 @@ class Cluster:
         :raises Conflict: a condition is false
         """
         return _require(await self._connection.propose(Transaction(operations)))
-
-    async def propose_many(
-        self, writes: Iterable[Put | Delete]
-    ) -> list[int | Conflict | RaftError]:
-        """Apply many writes in order, and return the new revision or the error for each one.
-
-        Unlike in a `transaction`, each write succeeds or fails independently. It fails with
-        `Conflict` if its condition is false or the key to delete does not exist, or with
-        `QuotaExceeded`. See `Node.propose_many` for guarantees and limits.
-        """
-        results = await self._connection.propose_many(tuple(writes))
-        return [Conflict(_CONFLICT) if result == CONFLICT else result for result in results]
 
     async def add(self, key: str, amount: int = 1) -> int:
         """Atomically add to the integer in a key, and return the sum. A missing key counts as 0.
@@ -240,5 +226,5 @@ class Cluster:
 
 def _require(revision: int) -> int:
     if revision == CONFLICT:
-        raise Conflict(_CONFLICT)
+        raise Conflict("a condition was false, so nothing was changed: read again and retry")
     return revision

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from itertools import chain
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast, runtime_checkable
@@ -32,10 +32,6 @@ class MemberConnection(Protocol):
 
     async def propose(self, command: Command, /) -> int:
         """Apply a command once, and return its result. Raises the errors of `Node.propose`."""
-        ...
-
-    async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
-        """Apply commands once and in order, as `Node.propose_many` does."""
         ...
 
     async def query(self, query: Query[T], /) -> T:
@@ -84,10 +80,6 @@ class NodeConnection:
     async def propose(self, command: Command, /) -> int:
         result: int = await self._node.propose(command)
         return result
-
-    async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
-        results: list[int | RaftError] = await self._node.propose_many(commands)
-        return results
 
     async def query(self, query: Query[T], /) -> T:
         # As callbacks of `read`, all concurrent queries would run in one step of the member.

@@ -300,10 +300,6 @@ class Client(Generic[S_co]):
     async def propose_many(
         self: _OfApplyState[C, T], commands: Iterable[C], /
     ) -> list[T | errors.RaftError]: ...
-    @overload
-    async def propose_many(
-        self: Client[Coordination], commands: Iterable[Command], /
-    ) -> list[int | errors.RaftError]: ...
     async def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
         """Apply commands in order, and return a result or an error for each.
 
