@@ -34,21 +34,18 @@ def test_modules_in_the_working_directory_are_found(working_directory: Path) -> 
         ("unknown", r"unknown State 'unknown': use module:Class, or .*coordination"),
         ("kv:", "unknown State"),
         (":KeyValue", "unknown State"),
-        ("missing.module:State", "module missing is neither in the current directory nor"),
-        (
-            "wraft.core.missing:State",
-            "module wraft.core.missing is neither in the current directory nor",
-        ),
-        ("wraft.core:Missing", "module wraft.core has no Missing"),
-        (f"{KEY_VALUE}.items.more", "has no KeyValue.items.more"),
+        ("missing.module:State", "from the current directory or an .* No module named 'missing'"),
+        ("wraft.core.missing:State", "No module named 'wraft.core.missing'"),
+        ("wraft.core:Missing", "module 'wraft.core' has no attribute 'Missing'"),
+        (f"{KEY_VALUE}.items.more", "items.more cannot be imported .* has no attribute"),
         ("wraft.core:__doc__", "is not a class or function"),
         (
             "wraft.core._state_machine.commands:CommandMethod",
             "cannot be called without arguments: TypeError",
         ),
         ("wraft.core:Config", "it has no @command"),
-        ("needs_another:State", "needs missing_package, which is not installed"),
-        ("broken:State", "failed to load: ZeroDivisionError"),
+        ("needs_another:State", "No module named 'missing_package'"),
+        ("broken:State", "cannot be imported .*: ZeroDivisionError"),
     ],
 )
 def test_an_error_says_why_there_is_no_state(

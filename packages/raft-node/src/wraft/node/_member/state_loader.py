@@ -6,11 +6,11 @@ A name is "module:Class", or the name of an entry point that a package declares 
     todo = "todo.state:TodoState"
 """
 
-import importlib
 import sys
 from importlib.metadata import entry_points
 from pathlib import Path
-from typing import Any, Final
+from pkgutil import resolve_name
+from typing import Final
 
 from wraft.core import State
 from wraft.core.unstable import commands_of
@@ -35,12 +35,15 @@ def load_state(name: str) -> State:
         raise UnknownState(
             f"unknown State {name!r}: use module:Class, or the name of an installed State ({known})"
         )
-    factory: Any = _module(module_name, reference)
-    for attribute in attributes.split("."):
-        try:
-            factory = getattr(factory, attribute)
-        except AttributeError:
-            raise UnknownState(f"{reference}: module {module_name} has no {attributes}") from None
+    if (here := str(Path.cwd())) not in sys.path:
+        sys.path.insert(0, here)
+    try:
+        factory = resolve_name(reference)
+    except Exception as error:
+        raise UnknownState(
+            f"{reference} cannot be imported from the current directory or an installed package: "
+            f"{_describe(error)}"
+        ) from error
     if not callable(factory):
         raise UnknownState(f"{reference} is not a class or function that returns a State")
     try:
@@ -58,27 +61,6 @@ def load_state(name: str) -> State:
 def reference_of(state: object) -> str:
     """Return "module:Class" for a state. The data directory stores it."""
     return f"{type(state).__module__}:{type(state).__qualname__}"
-
-
-def _module(name: str, reference: str) -> Any:
-    here = str(Path.cwd())
-    if here not in sys.path:
-        sys.path.insert(0, here)
-    try:
-        return importlib.import_module(name)
-    except ModuleNotFoundError as error:
-        if error.name is not None and (name == error.name or name.startswith(f"{error.name}.")):
-            raise UnknownState(
-                f"{reference}: module {error.name} is neither in the current directory nor "
-                "installed"
-            ) from error
-        raise UnknownState(
-            f"{reference}: module {name} needs {error.name}, which is not installed"
-        ) from error
-    except Exception as error:
-        raise UnknownState(
-            f"{reference}: module {name} failed to load: {_describe(error)}"
-        ) from error
 
 
 def _describe(error: Exception) -> str:
