@@ -102,7 +102,7 @@ def members_and_links_are_shown(bench: Cluster) -> None:
     for window in bench.windows:
         cards = window.by_id("cards").locator("h3 [data-fact=title]")
         expect(cards).to_have_text(NAMES)
-        expect(window.by_id("links").get_by_text("direct")).to_have_count(6)
+        expect(window.by_id("links").get_by_text("WebRTC")).to_have_count(6)
         expect(window.by_id("log-description")).to_contain_text("committed up to")
         expect(window.by_id("positions").locator("li")).to_have_count(2)
     expect(leader.by_id("positions")).to_contain_text("from the leader")

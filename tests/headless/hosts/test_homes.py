@@ -94,7 +94,7 @@ async def test_bench_runs_behind_nat_symmetric_nat_and_blocked_udp(homes: Homes)
         await homes.hosts.add_nat(host, is_symmetric=host != "a")
     await homes.hosts.block_udp("c")
     await homes.serve(keeper_host=homes.domain)
-    a, b, c = await homes.form_bench("relayed")
+    a, b, c = await homes.form_bench("via keeper")
     await run_bench(a, iterations=100)
     await run_bench(b, iterations=2000, outstanding=256)
     await run_bench(c, iterations=32, outstanding=16, payload=16_384)
@@ -132,10 +132,10 @@ async def test_a_devices_only_list_connects_two_homes_and_is_not_stored(
 
 async def test_direct_connections_outlive_the_server_and_heal_silently(homes: Homes) -> None:
     server = await homes.serve(keeper_host=homes.domain)
-    _, b, _ = await homes.form_bench("direct")
+    _, b, _ = await homes.form_bench("WebRTC")
     await homes.hosts.break_connections("b")
     await run_bench(b, iterations=1)
-    await wait_for_paths(b, "direct")
+    await wait_for_paths(b, "WebRTC")
     await server.kill()
     await run_bench(b, iterations=100)
 

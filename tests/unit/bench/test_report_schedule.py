@@ -13,7 +13,7 @@ from bench.report_schedule import (
 from tests.unit.bench.reports import make_report
 
 REPORT = make_report(last_index=100)
-CONNECTED = LinkReport("b", "connected", 1, 7, "direct")
+CONNECTED = LinkReport("b", "connected", 1, 7, "WebRTC")
 
 
 @pytest.fixture

@@ -21,7 +21,7 @@ class LinkReport(Struct, frozen=True, array_like=True):
     state: str  # "waiting", "connecting", "connected"
     round_trip: float | None = None  # milliseconds
     buffered: int = 0  # bytes that wait to be sent
-    path: str = ""  # "direct", "relayed"; "" if the browser does not say
+    path: str = ""  # "WebRTC", "via keeper"
 
 
 class Report(Struct, frozen=True, array_like=True):

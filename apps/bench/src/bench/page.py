@@ -57,10 +57,7 @@ class BenchPage:
         self._automation = Automation(self._runner, lambda on: setattr(self, "_drawing", on))
         self._root = Root(root, self._view, refresh=self.refresh, report=room.report)
         self._root.draw()
-        self._tasks = [
-            asyncio.create_task(self._update_always()),
-            asyncio.create_task(self._reporter.poll_paths()),
-        ]
+        self._task = asyncio.create_task(self._update_always())
 
     def refresh(self) -> None:
         """Do nothing, because the timer draws soon."""
@@ -141,6 +138,5 @@ class BenchPage:
 
     def _leave(self) -> None:
         self._runner.stop()
-        for task in self._tasks:
-            task.cancel()
+        self._task.cancel()
         self._room.internals.stop()

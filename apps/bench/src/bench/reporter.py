@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
-from js import document, location
+from js import location
 
 from bench import __version__
 from bench.member_reports import LinkReport, Report
@@ -18,9 +17,6 @@ from wraft.core import RaftError
 if TYPE_CHECKING:
     from wraft.web import FullRoom
 
-PATHS_INTERVAL: Final = 2.0
-"""Seconds between two queries of the network paths, which the browser answers slowly."""
-
 
 class Reporter:
     """The reports of all members, as of the last `update`."""
@@ -30,7 +26,6 @@ class Reporter:
         self._run = run
         self._ages = ReportAges()
         self._schedule = ReportSchedule()
-        self._paths: dict[str, str] = {}
         self.own = self._make_report(visible=False)
         self.others: dict[str, Report] = {}
         self.ages: dict[str, float | None] = {}
@@ -57,13 +52,6 @@ class Reporter:
             with suppress(RaftError):  # the next report follows soon
                 self._member.submit(BenchState.report(own), _ignore)
 
-    async def poll_paths(self) -> None:
-        """Periodically query the network path of each connection while the window is visible."""
-        while True:
-            if not document.hidden:
-                self._paths = dict(await self._member.internals.paths())
-            await asyncio.sleep(PATHS_INTERVAL)
-
     def _make_report(self, *, visible: bool) -> Report:
         status, internals = self._member.status, self._member.internals
         return Report(
@@ -89,9 +77,11 @@ class Reporter:
                     state,
                     None if round_trip is None else round(round_trip * 1000, 2),
                     buffered,
-                    self._paths.get(peer, "") if state == "connected" else "",
+                    "via keeper" if via_keeper else "WebRTC",
                 )
-                for peer, (state, round_trip, buffered) in sorted(internals.links.items())
+                for peer, (state, round_trip, buffered, via_keeper) in sorted(
+                    internals.links.items()
+                )
             ),
         )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import operator
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -83,9 +83,6 @@ class Transport(MemoryTransport):
 
     def drop(self, peer: str) -> bool:
         return False
-
-    async def paths(self) -> Mapping[str, str]:
-        return {}
 
 
 class PartTransport(Transport):

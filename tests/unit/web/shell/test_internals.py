@@ -1,13 +1,11 @@
 """The parts below the member, as an app sees them."""
 
-from collections.abc import Mapping
 from typing import Any
 
 import anyio
 import pytest
 
 from wraft.transport.common import Durability, PeerState, PeerStats
-from wraft.transport.webrtc import NetworkPath
 from wraft.web.internals import Internals, Link
 
 
@@ -24,9 +22,6 @@ class Transport:
     def drop(self, peer: str) -> bool:
         return peer == "b"
 
-    async def paths(self) -> Mapping[str, str]:
-        return {"b": NetworkPath.RELAYED}
-
 
 class Relay:
     is_paused = False
@@ -36,7 +31,7 @@ class Relay:
         self.is_paused = is_paused
 
     def stats(self) -> dict[str, PeerStats]:
-        return dict.fromkeys(("@keeper", "d"), PeerStats(PeerState.CONNECTED))
+        return dict.fromkeys(("@keeper", "b", "d"), PeerStats(PeerState.CONNECTED))
 
     def drop(self, peer: str) -> bool:
         return peer == "d"
@@ -73,11 +68,10 @@ async def window() -> Window:
 async def test_an_app_gets_plain_values(window: Window) -> None:
     internals = window.internals
     assert internals.links == {
-        "b": Link("connected", 0.25, 5),
-        "c": Link("waiting", None, 0),
-        "d": Link("connected", None, 0),
+        "b": Link("connected", 0.25, 5, via_keeper=False),
+        "c": Link("waiting", None, 0, via_keeper=False),
+        "d": Link("connected", None, 0, via_keeper=True),
     }
-    assert await internals.paths() == {"b": "relayed", "d": "relayed"}
     assert (internals.storage_used, internals.storage_quota) == (77, None)
     assert internals.durability == "disk"
     assert await internals.step_down() == "b"

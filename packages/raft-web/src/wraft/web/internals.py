@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from wraft.core import is_keeper
-from wraft.transport.common import CombinedTransport
+from wraft.transport.common import CombinedTransport, PeerState
 
 if TYPE_CHECKING:
     from wraft.core import Node
@@ -22,6 +22,7 @@ class Link(NamedTuple):
     state: str  # "waiting", "connecting", "connected"
     round_trip: float | None  # seconds, of the last ping; None before the first
     buffered: int  # bytes queued for sending
+    via_keeper: bool  # a keeper relays it, because there is no WebRTC connection
 
 
 class Internals:
@@ -60,20 +61,14 @@ class Internals:
     @property
     def links(self) -> dict[str, Link]:
         """The connections to all other members that are present, by member id."""
+        direct = self._transport.stats()
+        connected = {peer for peer in direct if direct[peer].state is PeerState.CONNECTED}
+        relayed = {peer for relay in self._relays for peer in relay.stats()} - connected
         return {
-            peer: Link(str(stats.state), stats.round_trip, stats.buffered)
+            peer: Link(str(stats.state), stats.round_trip, stats.buffered, peer in relayed)
             for peer, stats in CombinedTransport(self._transport, *self._relays).stats().items()
             if not is_keeper(peer)
         }
-
-    async def paths(self) -> Mapping[str, str]:
-        """How each connected member is reached: "direct" or "relayed".
-
-        Members whose path the browser does not report are omitted. A call takes a few milliseconds.
-        """
-        paths = {peer: "relayed" for relay in self._relays for peer in relay.stats()}
-        paths |= await self._transport.paths()
-        return {peer: str(path) for peer, path in paths.items() if not is_keeper(peer)}
 
     async def step_down(self) -> str:
         """Transfer leadership from the current leader to another member; return the new leader.

@@ -91,9 +91,9 @@ def test_new_connections_use_the_latest_ice_servers() -> None:
 def test_a_dropped_link_is_made_again() -> None:
     network = SimulatedNetwork()
     one, two = connect(network, ONE, TWO)
-    assert list(one.mesh.connections()) == [TWO]
+    assert list(one.mesh.connected) == [TWO]
     assert [one.mesh.drop(peer) for peer in (THREE, TWO, TWO)] == [False, True, False]
-    assert one.mesh.connections() == {}
+    assert one.mesh.connected == {}
     network.clock.wait_for(lambda: two.losses() != [], within=1)
     assert (one.losses(), two.losses()) == ([(TWO, LossReason.CLOSED)], [(ONE, LossReason.BYE)])
     network.clock.wait_for(lambda: all_connected([one, two]), within=5)

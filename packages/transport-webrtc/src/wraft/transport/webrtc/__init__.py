@@ -16,7 +16,6 @@ from wraft.transport.webrtc._events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc._ice import NetworkPath
 
 __all__ = [
     "IceServer",
@@ -24,7 +23,6 @@ __all__ = [
     "IntroducerRejected",
     "IntroducerState",
     "IntroducerStatus",
-    "NetworkPath",
     "NotAuthenticated",
     "PeerJoined",
     "PeerLeft",

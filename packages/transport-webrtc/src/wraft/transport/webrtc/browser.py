@@ -10,7 +10,6 @@ from pyodide.ffi import JsException, create_proxy
 from wraft.transport.common.unstable import IceServer
 from wraft.transport.webrtc._browser.connection import BrowserConnection
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers
-from wraft.transport.webrtc._ice import NetworkPath
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner
 from wraft.transport.webrtc._transport import MeshTransport
@@ -52,21 +51,6 @@ class BrowserTransport(MeshTransport):
             js.removeEventListener("online", self._online)
             self._online.destroy()
             self._online = None
-
-    async def paths(self) -> dict[str, NetworkPath]:
-        """Return the network path to each connected peer, as far as the browser knows it.
-
-        It asks the browser each time, which takes a millisecond or two.
-        """
-        if self._mesh is None:
-            return {}
-        found = {}
-        for peer, connection in self._mesh.connections().items():
-            if isinstance(connection, BrowserConnection):
-                path = await connection.path()
-                if path is not None:
-                    found[peer] = path
-        return found
 
     async def stop(self) -> None:
         await super().stop()

@@ -16,7 +16,7 @@ from pyodide.ffi import JsException, to_js
 from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers, frames
-from wraft.transport.webrtc._ice import NetworkPath, explain_turn_error, path_of
+from wraft.transport.webrtc._ice import explain_turn_error
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._signalling.signals import Candidate
 
@@ -74,14 +74,6 @@ class BrowserConnection:
 
     def buffered(self) -> int:
         return int(self._channel.bufferedAmount)
-
-    async def path(self) -> NetworkPath | None:
-        """Return the network path to the peer; None while the browser does not know it."""
-        try:
-            report = await self._connection.getStats()
-        except JsException:
-            return None  # the connection was closed
-        return path_of(js.JSON.stringify(js.Object.fromEntries(report)))
 
     def _on_frame(self, size: int) -> None:
         self._peering.receive(self._memory[:size].tobytes())

@@ -22,7 +22,7 @@ from wraft.transport.webrtc._events import (
 from wraft.transport.webrtc._ice import usable_servers
 from wraft.transport.webrtc._mesh import negotiation
 from wraft.transport.webrtc._mesh.negotiation import MAX_PEERS, Negotiator, Stage
-from wraft.transport.webrtc._mesh.peers import Connect, Peering, WebRTCConnection, WebRTCPeers
+from wraft.transport.webrtc._mesh.peers import Connect, Peering, WebRTCPeers
 from wraft.transport.webrtc._signalling import frames
 from wraft.transport.webrtc._signalling.client import IntroducerClient
 from wraft.transport.webrtc._signalling.signals import Authenticator, Wanted, read_body, write_body
@@ -137,9 +137,6 @@ class Mesh:
         if protocol is not None:
             protocol.end(LossReason.CLOSED, "dropped on request")
         return protocol is not None
-
-    def connections(self) -> dict[str, WebRTCConnection]:
-        return self._table.connections()
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""

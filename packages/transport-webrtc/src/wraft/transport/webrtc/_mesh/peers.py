@@ -168,9 +168,6 @@ class WebRTCPeers(PeerTable[Peering]):
         """Return the connection of this offer, unless it has ended."""
         return next((one for one in self._peerings_of(peer) if one.offer == offer), None)
 
-    def connections(self) -> dict[str, WebRTCConnection]:
-        return {peer: self.current[peer].connection for peer in self.connected}
-
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
         waiting = dict.fromkeys(self._negotiator.present, PeerStats(PeerState.WAITING))
