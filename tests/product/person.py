@@ -247,7 +247,7 @@ class Person:
 
     async def do_remove(self, number: int) -> None:
         page = await self._open_menu()
-        await self.click(pick(page.all("remove") + page.all("replace"), number))
+        await self.click(pick(page.all("remove"), number))
         await self.press("confirm")
 
     async def do_link(self, _: int) -> None:

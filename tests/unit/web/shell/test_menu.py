@@ -29,7 +29,7 @@ class Node:
     def __init__(self, status: Status) -> None:
         self.admin = self
         self.current = status
-        self.changes: list[dict[str, str] | None] = []
+        self.changes: list[tuple[str, ...]] = []
         self.released = anyio.Event()
 
     def status(self) -> Status:
@@ -38,10 +38,8 @@ class Node:
     def survey_logs(self) -> None:
         pass
 
-    async def change_members(
-        self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None
-    ) -> int:
-        self.changes.append(replace)
+    async def change_members(self, *, remove: tuple[str, ...]) -> int:
+        self.changes.append(remove)
         await self.released.wait()
         return 1
 
@@ -155,24 +153,23 @@ async def test_a_removed_member_can_join_again(html: FakePage) -> None:
     assert window.restarts == [AfterStop.REJOIN]
 
 
-async def test_a_missing_member_is_replaced_after_a_confirmation(html: FakePage) -> None:
+async def test_a_missing_member_is_removed_after_a_confirmation(html: FakePage) -> None:
     window = Window(html, make_status(**X_LEARNS))
-    html.click("replace", "confirm")
+    html.click("remove", "confirm")
     await window.wait(1)
-    assert html.text("replace") == "Replacing with x…"
+    assert html.text("remove") == "Removing…"
     html.click("remove")
     assert not html.is_shown("confirm"), "one change at a time"
     window.node.released.set()
     await window.wait(1)
-    assert window.node.changes == [{"c": "x"}]
-    assert html.lines[-1] == "x has replaced c."
-    assert html.text("replace") == "Replace with x"
+    assert window.node.changes == [("c",)]
+    assert html.lines[-1] == "c was removed."
+    assert html.text("remove") == "Remove"
 
 
-@pytest.mark.parametrize("action", ["replace", "remove"])
-async def test_a_member_that_is_back_is_not_changed(html: FakePage, action: str) -> None:
+async def test_a_member_that_is_back_is_not_changed(html: FakePage) -> None:
     window = Window(html, make_status(**X_LEARNS))
-    html.click(action)
+    html.click("remove")
     window.node.current = make_status(connected=("b", "c", "x"), learners=("x",))
     html.click("confirm")
     await html.finish()

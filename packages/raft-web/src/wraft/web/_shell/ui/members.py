@@ -1,14 +1,13 @@
-"""Lists the members, and lets the user replace or remove a disconnected one.
+"""Lists the members, and lets the user remove a disconnected one.
 
-`wraft.core.Admin.change_members` does the work.
+The leader replaces absent voters automatically, so the page does not offer that.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from itertools import cycle
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING
 
 from wraft.core import errors, is_keeper
 from wraft.web import html as h
@@ -18,46 +17,21 @@ if TYPE_CHECKING:
     from wraft.core import Admin, Status
 
 
-class MemberAction(NamedTuple):
-    """What the user can do about a member."""
-
-    kind: Literal["replace", "remove"]
-    member: str
-    by: str = ""  # the replacement
-
-    @property
-    def label(self) -> str:
-        """The button's text."""
-        return f"Replace with {self.by}" if self.kind == "replace" else "Remove"
-
-    @property
-    def busy_label(self) -> str:
-        """The button's text while the change is in progress."""
-        return f"Replacing with {self.by}…" if self.kind == "replace" else "Removing…"
-
-    @property
-    def description(self) -> str:
-        """The button's accessible label."""
-        if self.kind == "replace":
-            return f"Replace {self.member} with {self.by}"
-        return f"Remove {self.member}"
-
-
 def member_list(
     status: Status,
     with_names: Callable[[str], str],
-    in_flight: MemberAction | None,
-    ask: Callable[[MemberAction], None],
+    in_flight: str | None,
+    ask: Callable[[str], None],
 ) -> h.Child:
     """Return all members of the configuration and all connected non-members, with their buttons."""
 
-    def offer(action: MemberAction) -> h.Element:
-        busy = action == in_flight  # It is not disabled, because it would lose the focus.
-        label = action.busy_label if busy else action.label
-        more = {"title": action.description, "aria_disabled": busy, "key": action.kind}
-        return button(label, action.kind, partial(ask, action), "plain", **more)
+    def offer(member: str) -> h.Element:
+        busy = member == in_flight  # It is not disabled, because it would lose the focus.
+        label = "Removing…" if busy else "Remove"
+        more = {"title": f"Remove {member}", "aria_disabled": busy}
+        return button(label, "remove", partial(ask, member), "plain", **more)
 
-    actions, rows = member_actions(status), []
+    removable, rows = removable_members(status), []
     known = (
         *status.voters,
         *status.configuration.outgoing,
@@ -69,7 +43,7 @@ def member_list(
         name = with_names(member)
         title = title_of(status, member) if name == member else name
         text = f"{title[0].upper()}{title[1:]} ({member})" if title else member
-        buttons = member in actions and h.span(map(offer, actions[member]), class_="actions")
+        buttons = member in removable and h.span(offer(member), class_="actions")
         rows.append(h.li(h.span(text, h.small(_facts(status, member))), buttons, key=member))
     heading = h.h2("Members: ", h.span(_members_text(status), data_testid="members"))
     return heading, h.ul(rows, class_="rows", data_testid="member-list")
@@ -118,10 +92,10 @@ def _count(number: int, noun: str) -> str:
     return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
-def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:
-    """The possible actions, by member.
+def removable_members(status: Status) -> set[str]:
+    """Return the disconnected members that the user can remove.
 
-    There are none without a leader to carry them out, or while the voters are changing.
+    There are none without a leader to remove them, or while the voters are changing.
     If keepers are the voters, an absent device does no harm.
     """
     if (
@@ -130,68 +104,26 @@ def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:
         or status.configuration.outgoing
         or status.keepers
     ):
-        return {}
-    found: dict[str, tuple[MemberAction, ...]] = {}
-    replacements = _replacements(status)
-    next_replacement = cycle(replacements)
-    for member in _disconnected(status, status.voters):
-        remove = [MemberAction("remove", member)] if len(status.voters) > 1 else []
-        replace = [MemberAction("replace", member, next(next_replacement))] if replacements else []
-        found[member] = (*replace, *remove)
+        return set()
+    members = set(status.voters) if len(status.voters) > 1 else set()
     if status.node_id in status.voters:  # Learners need not be connected to each other.
-        for member in _disconnected(status, status.learners):
-            found[member] = (MemberAction("remove", member),)
-    return found
+        members.update(status.learners)
+    return members - {status.node_id, *status.connected}
 
 
-def _disconnected(status: Status, members: tuple[str, ...]) -> list[str]:
-    return [one for one in members if one not in {status.node_id, *status.connected}]
-
-
-def _replacements(status: Status) -> list[str]:
-    """Connected nodes without a vote. Learners come first: they have the log already."""
-    present = [peer for peer in status.connected if peer not in status.peers.other_clusters]
-    present = [peer for peer in present if not is_keeper(peer)]
-    if status.node_id in status.learners:
-        present.insert(0, status.node_id)
-    learners = [one for one in present if one in status.learners]
-    others = [
-        one
-        for one in present
-        if one not in {*status.voters, *status.configuration.tombstones, *learners}
-    ]
-    return [*learners, *others]
-
-
-def member_question(action: MemberAction, status: Status) -> Question:
-    """Return the dialog that explains the action."""
+def removal_question(member: str, status: Status) -> Question:
+    """Return the dialog that explains the removal."""
     forever = (
-        f"{action.member} is removed permanently. If it comes back, it shows a notice and keeps a "
+        f"{member} is removed permanently. If it comes back, it shows a notice and keeps a "
         "read-only copy. It can join again as a new device."
     )
-    if action.kind == "replace":
-        return Question(
-            f"Replace {action.member} with {action.by}?",
-            (
-                f"{action.by} gets a full copy first, and then takes the place of {action.member}.",
-                "Nothing is lost.",
-                forever,
-                f"If {action.member} will be back soon, you need not do this.",
-            ),
-            confirm=f"Replace with {action.by}",
-            cancel="Change nothing",
-        )
-    return Question(
-        f"Remove {action.member}?",
-        (_fault_tolerance_after(action, status), forever),
-        confirm="Remove",
-        cancel="Change nothing",
-    )
+    lines = (_fault_tolerance_after(member, status), forever)
+    return Question(f"Remove {member}?", lines, confirm="Remove", cancel="Change nothing")
 
 
-def _fault_tolerance_after(action: MemberAction, status: Status) -> str:
-    if action.member not in status.voters:
-        return f"{action.member} only reads along, so the data stays as safe as before."
+def _fault_tolerance_after(member: str, status: Status) -> str:
+    if member not in status.voters:
+        return f"{member} only reads along, so the data stays as safe as before."
     left = len(status.voters) - 1
     if left == 1:
         return "One device is left that decides about changes. If it leaves, changes wait."
@@ -202,14 +134,11 @@ def _fault_tolerance_after(action: MemberAction, status: Status) -> str:
     return f"{left} devices are left that decide about changes. {leaves}."
 
 
-async def change_member(admin: Admin, action: MemberAction) -> Message:
-    """Carry out `action`, and return what to tell the user."""
+async def remove_member(admin: Admin, member: str) -> Message:
+    """Remove a member, and return what to tell the user."""
     try:
-        if action.kind == "replace":
-            await admin.change_members(replace={action.member: action.by})
-            return Message(f"{action.by} has replaced {action.member}.", "note")
-        await admin.change_members(remove=(action.member,))
-        return Message(f"{action.member} was removed.", "note")
+        await admin.change_members(remove=(member,))
+        return Message(f"{member} was removed.", "note")
     except errors.OutcomeUnknown:
         return Message(
             "No answer came in time, so this may be done or not. Look at the members before you "

@@ -14,12 +14,7 @@ from wraft.web import html as h
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.bar import Actions
-from wraft.web._shell.ui.members import (
-    MemberAction,
-    change_member,
-    member_list,
-    member_question,
-)
+from wraft.web._shell.ui.members import member_list, removal_question, remove_member
 from wraft.web._shell.ui.messages import Question, button, size_text
 from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
 
@@ -105,7 +100,7 @@ class Menu:
         self._with_names = with_names
         self._keep_copy = keep_copy
         self._on_removed = on_removed
-        self._in_flight: MemberAction | None = None
+        self._in_flight: str | None = None
         self._next_storage_check = 0.0
         self.local_space: int | None = None
         self._offer_requests = 0
@@ -150,7 +145,7 @@ class Menu:
         """
         document, estimate = self._document, self._document.storage_manager.estimate
         keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
-        members = member_list(status, self._with_names, self._in_flight, self._ask_to_change)
+        members = member_list(status, self._with_names, self._in_flight, self._ask_to_remove)
         rows = h.dl(
             (h.dt(label), h.dd(str(value), data_testid=name))
             for name, label, value in (*facts, *_storage_rows(estimate))
@@ -220,20 +215,20 @@ class Menu:
         else:
             self._note("Enough devices are back: nothing was changed.")
 
-    def _ask_to_change(self, action: MemberAction) -> None:
+    def _ask_to_remove(self, member: str) -> None:
         if self._in_flight is not None:
             self._note("Another change is in progress. Try again in a moment.")
             return
-        question = member_question(action, self._node.status())
-        self._ask(question, lambda: self._document.spawn(self._change_member(action)))
+        question = removal_question(member, self._node.status())
+        self._ask(question, lambda: self._document.spawn(self._remove(member)))
 
-    async def _change_member(self, action: MemberAction) -> None:
-        if action.member in self._node.status().connected:
-            self._note(f"{action.member} is back: nothing was changed.")
+    async def _remove(self, member: str) -> None:
+        if member in self._node.status().connected:
+            self._note(f"{member} is back: nothing was changed.")
         elif self._in_flight is None:
-            self._in_flight = action
+            self._in_flight = member
             self._document.redraw()
-            message = await change_member(self._node.admin, action)
+            message = await remove_member(self._node.admin, member)
             self._in_flight = None
             self._document.redraw()
             if message.kind == "note":
