@@ -52,8 +52,7 @@ def test_a_site_is_complete_and_a_second_build_changes_nothing(
     app, out = make_app(TABLE + 'scripts = ["src/tiny/tiny.js"]\n'), tmp_path / "site"
     (app / "src/tiny/tiny.js").write_text("var tiny = 1\n")
     what = options(app, out, introducer="ws://{hostname}:1/v1", hosts=("a.localhost:2",))
-    sizes = build(what, said.append)
-    assert re.fullmatch(r" *4\.\d MB  in all, .*", sizes[-1]), sizes
+    assert 4e6 <= build(what, said.append) < 4.95e6
     site = files(out)
     check_packages(site)
     check_compressed(site)

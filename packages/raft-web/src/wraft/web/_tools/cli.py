@@ -141,10 +141,10 @@ def build(out: Path, **options: Any) -> None:
     """Build apps into a static site. APP is a folder, or a name in apps/ (default: .)."""
     from wraft.web._tools.builder.site import Options, build  # noqa: PLC0415  (it needs an extra)
 
-    sizes = build(Options(out=out, is_release=True, **options), _say)
-    print("\nThe first visit downloads:\n", *sizes, sep="\n")
+    size = build(Options(out=out, is_release=True, **options), _say)
+    print(f"\nThe first visit downloads {size / 1e6:.1f} MB, compressed.")
     print(
-        "\nOther Python modules are downloaded on demand. To make one available offline, write\n"
+        "Other Python modules are downloaded on demand. To make one available offline, write\n"
         "`import NAME` anywhere in the app."
     )
     print(f"\nTo try it, run `wraft web serve {out}`.")

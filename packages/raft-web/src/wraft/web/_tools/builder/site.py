@@ -6,7 +6,7 @@ import gzip
 import json
 import time
 import zipfile
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from email.parser import Parser
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -62,16 +62,6 @@ _SHELL_IMPORTS: Final = (
     "import anyio\nfor name in dir(anyio): name.startswith('to_') or getattr(anyio, name)",
 )
 
-_SIZES: Final = (
-    ("Python for browsers (Pyodide)", lambda name: name.startswith("pyodide/")),
-    ("Python's modules that pages import", lambda name: name.endswith("/library.bin")),
-    ("Python's memory, because of --local", lambda name: name.endswith(".snapshot")),
-    ("WRaft", lambda name: name.endswith("/wraft.bin")),
-    ("your code, and what only it imports", lambda name: name.endswith("/app.bin")),
-    ("pages, styles, scripts and pictures", lambda _name: True),
-)
-"""The rows of the size report. Each file counts towards the first row that matches it."""
-
 
 class Options(msgspec.Struct, frozen=True, kw_only=True):
     """What to build. `wraft.web._tools.cli` describes the options."""
@@ -121,10 +111,10 @@ def _make_view(app: App, options: Options, say: Say) -> _View:
     return _View("", {folder + name: files[name] for name in files}, f"../{folder}{app.view.name}")
 
 
-def build(options: Options, say: Say) -> list[str]:
+def build(options: Options, say: Say) -> int:
     """Build the site.
 
-    :returns: a line for each part of the site, with its size
+    :returns: the bytes that a first visit downloads
     :raises BuildError: the site cannot be built
     """
     start = time.monotonic()
@@ -179,7 +169,7 @@ def build(options: Options, say: Say) -> list[str]:
     seconds = time.monotonic() - start
     changed = f"{out.changed} files changed" if out.changed else "nothing changed"
     say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")
-    return size_report(out.folder, visited)
+    return sum(_transferred(out.folder / name) for name in visited)
 
 
 def _uses_broker(options: Options) -> bool:
@@ -375,19 +365,6 @@ def _given_wheels(given: Sequence[Path]) -> list[Path]:
         else:
             raise BuildError(f"--wheels {path}: neither a wheel nor a folder of wheels")
     return found
-
-
-def size_report(folder: Path, names: Iterable[str]) -> list[str]:
-    """Return a line for each part of a site, and one for the sum.
-
-    :param names: the files of the site that pages use
-    """
-    sizes = dict.fromkeys((title for title, _ in _SIZES), 0)
-    for name in names:
-        title = next(title for title, fits in _SIZES if fits(name))
-        sizes[title] += _transferred(folder / name)
-    lines = [f"{size / 1e6:6.1f} MB  {title}" for title, size in sizes.items() if size]
-    return [*lines, f"{sum(sizes.values()) / 1e6:6.1f} MB  in all, compressed; later visits: none"]
 
 
 def _transferred(file: Path) -> int:
