@@ -509,14 +509,6 @@ class FakePromise:
         self._result = result
         self._error = error
 
-    def then(self, fulfilled: Callable[[Any], Any], rejected: Callable[[Any], Any]) -> None:
-        """Call one of them in a later turn of the event loop."""
-        loop = asyncio.get_running_loop()
-        if self._error is None:
-            loop.call_soon(fulfilled, self._result)
-        else:
-            loop.call_soon(rejected, self._error)
-
     def __await__(self) -> Generator[Any, None, Any]:
         yield from asyncio.sleep(0).__await__()
         if self._error is not None:

@@ -25,13 +25,10 @@ async def test_the_browser_is_asked_again_after_many_bytes() -> None:
     space.subtract(1)
     assert space.estimate() == 9 * ASK_EVERY
     space.estimate()
-    assert databases.requests == 2
     await settled(databases)
+    assert databases.requests == 2
     assert space.estimate() == 10 * ASK_EVERY, "the answer replaces our count"
-    space.close()
-    space.close()
     assert page.proxies == set()
-    assert space.estimate() is None
 
 
 async def test_free_space_is_never_negative() -> None:
@@ -52,16 +49,4 @@ async def test_without_an_answer_the_free_space_is_unknown() -> None:
         space = FreeSpace(replace(page.browser, storage_manager=manager))
         await space.ask()
         assert (space.estimate(), space.quota) == (None, None)
-        space.close()
         assert page.proxies == set()
-
-
-async def test_an_answer_may_come_after_close() -> None:
-    databases = FakeIndexedDb()
-    space = FreeSpace(FakePage(databases).browser)
-    await space.ask()
-    space.subtract(ASK_EVERY)
-    space.estimate()
-    space.close()
-    await settled(databases)
-    space.close()

@@ -15,6 +15,7 @@ one, and continue only if the journal still ends with the block that this window
 
 import asyncio
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Any, TypeVar
 
 import msgspec
@@ -122,11 +123,7 @@ class IndexedDbStorage:
         if not self._fresh:
             raise RuntimeError("a storage loads only once: make a new one")
         self._fresh = False
-        try:
-            journal, blocks, self._last = await self._connect(create=True)
-        except BaseException:
-            self._free_space.close()
-            raise
+        journal, blocks, self._last = await self._connect(create=True)
         self.used = sum(map(len, blocks))
         self._tail = blocks[-1:]
         self._failure = None
@@ -218,7 +215,6 @@ class IndexedDbStorage:
         connection, self._connection = self._connection, None
         if connection is not None:
             connection.close()
-        self._free_space.close()
 
     def _begin(self) -> None:
         """Start a transaction with everything that is queued, unless one is in flight."""
@@ -369,39 +365,21 @@ class FreeSpace:
     """
 
     def __init__(self, browser: Browser) -> None:
-        self._browser = browser
         self._manager = browser.storage_manager
-        self._proxies: list[Any] = []
         self.quota: int | None = None
         """The total bytes that this site may store, or None if unknown."""
         self._free: int | None = None
         self._written = 0
-        self._asking = False
+        self._asking: asyncio.Task[None] | None = None
 
     async def ask(self) -> None:
-        """Wait for the first answer. Without an answer, free space and quota are unknown."""
-        if not hasattr(self._manager, "estimate"):
-            return
-        answered: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-
-        def settled() -> None:
-            self._asking = False
-            if not answered.done():
-                answered.set_result(None)
-
-        def estimated(estimate: Any) -> None:
+        """Ask the browser. Until it answers once, free space and quota are unknown."""
+        with suppress(Exception):  # There may be no manager, and it may refuse.
+            estimate = await self._manager.estimate()
             # Browsers round these numbers, for privacy.
             self.quota = int(estimate.quota)
             self._free = max(self.quota - int(estimate.usage), 0)
             self._written = 0
-            settled()
-
-        def failed(_error: Any) -> None:
-            settled()
-
-        self._proxies = [self._browser.proxy(estimated), self._browser.proxy(failed)]
-        self._start_request()
-        await answered
 
     def subtract(self, size: int) -> None:
         """Count `size` bytes that were written."""
@@ -411,21 +389,9 @@ class FreeSpace:
         """Return about how many bytes are free, or None if the browser does not say."""
         if self._free is None:
             return None
-        if self._written >= ASK_EVERY and not self._asking:
-            self._start_request()
+        if self._written >= ASK_EVERY and (self._asking is None or self._asking.done()):
+            self._asking = asyncio.ensure_future(self.ask())
         return max(self._free - self._written, 0)
-
-    def close(self) -> None:
-        """Ask no more. Idempotent."""
-        if not self._asking:
-            for proxy in self._proxies:
-                proxy.destroy()
-            self._proxies = []
-        self._free = None
-
-    def _start_request(self) -> None:
-        self._asking = True
-        self._manager.estimate().then(*self._proxies)
 
 
 # --- only the newest synced record ---------------------------------------------------------------
