@@ -21,14 +21,11 @@ pytestmark = [pytest.mark.browser, pytest.mark.nightly, needs_coturn]
 
 EXECUTABLES = {"chromium": CHROMIUM, "firefox": FIREFOX}
 SECRET = "known to the TURN server"
-HINT = "provided no relay"
 
 
 @asynccontextmanager
-async def separated(
-    directory: Path, secret: str, browser_name: str
-) -> AsyncIterator[tuple[Window, Cluster]]:
-    """Start a window and a native member. Their introducer has this TURN secret."""
+async def separated(directory: Path, browser_name: str) -> AsyncIterator[tuple[Window, Cluster]]:
+    """Start a window and a native member."""
     if not EXECUTABLES[browser_name]:
         pytest.skip(f"{browser_name} is not on PATH: `make browser` installs it")
     site = directory / "site"
@@ -38,7 +35,7 @@ async def separated(
         await hosts.remove_route("native", "window")
         await hosts.remove_route("window", "native")
         url = await run_turn_server(hosts, "middle", directory, SECRET)
-        options = ("--turn-url", url, *turn_secret_options(directory, secret))
+        options = ("--turn-url", url, *turn_secret_options(directory, SECRET))
         introducer = await hosts.run_introducer("middle", *options)
         async with window(hosts, "window", site, browser_name) as page:
             cluster = Cluster(hosts, introducer, directory, "native")
@@ -50,7 +47,7 @@ async def separated(
 async def test_a_window_and_a_native_member_connect_through_the_turn_server(
     tmp_path: Path, browser_name: str
 ) -> None:
-    async with separated(tmp_path, SECRET, browser_name) as (window, cluster):
+    async with separated(tmp_path, browser_name) as (window, cluster):
         (native,) = cluster.members
 
         async def are_connected() -> bool:
@@ -59,20 +56,3 @@ async def test_a_window_and_a_native_member_connect_through_the_turn_server(
 
         await eventually(are_connected, "a connection")
         assert all("middle" in direction for direction in await cluster.network.forwarded())
-
-
-async def test_a_window_says_that_the_turn_server_refused_it(
-    tmp_path: Path, browser_name: str
-) -> None:
-    async with separated(tmp_path, f"not {SECRET}", browser_name) as (window, _):
-
-        async def failures() -> list[str]:
-            events: list[str] = await window.get("member.events")
-            # The first attempt may end before the server has responded.
-            return [
-                event for event in events if event.startswith("ConnectionFailed") and HINT in event
-            ]
-
-        (failure, *_) = await eventually(failures, "a refused attempt") or []
-        assert f"{HINT}: Unauthorized (401)." in failure
-        assert await window.get("member.peers") == []

@@ -1,4 +1,4 @@
-"""ICE (RFC 8445): STUN and TURN servers, and why there is no relay."""
+"""ICE (RFC 8445): STUN and TURN servers, and the errors of TURN."""
 
 from collections.abc import Iterable, Iterator
 
@@ -36,14 +36,4 @@ TURN_ERRORS = {
     508: "Insufficient Capacity",
     701: "it cannot be reached",
 }
-"""The common error codes: RFC 8489, section 14.8, and RFC 8656, section 19. 701 is WebRTC's own.
-Firefox reports the code without a text."""
-
-
-def explain_turn_error(url: str, code: int, text: str) -> str:
-    """Return a user-facing message for a TURN error.
-
-    :param text: the browser's description; may be empty
-    """
-    reason = text.rstrip(". ") or TURN_ERRORS.get(code, "error")
-    return f"The TURN server {url} provided no relay: {reason} ({code})."
+"""The common error codes: RFC 8489, section 14.8, and RFC 8656, section 19. 701 is WebRTC's own."""

@@ -16,7 +16,6 @@ from pyodide.ffi import JsException, to_js
 from wraft.transport.common.unstable import IceServer
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD
 from wraft.transport.webrtc._browser.event_handlers import EventHandlers, frames
-from wraft.transport.webrtc._ice import explain_turn_error
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._signalling.signals import Candidate
 
@@ -52,7 +51,6 @@ class BrowserConnection:
         self._memory = frames().memory
         self._send = frames().sender(self._channel)
         self._handlers.on(self._connection, "onicecandidate", self._on_candidate)
-        self._handlers.on(self._connection, "onicecandidateerror", self._on_candidate_error)
         self._handlers.on(self._connection, "onconnectionstatechange", self._on_state)
         self._handlers.on(self._channel, "onopen", self._on_open)
         self._handlers.on_frame(self._channel, self._on_frame)
@@ -99,10 +97,6 @@ class BrowserConnection:
             mid if isinstance(mid, str) else None,
             index if isinstance(index, int) else None,
         )
-
-    def _on_candidate_error(self, event: Any) -> None:
-        if isinstance(event.url, str) and event.url.startswith("turn"):
-            self._peering.hint = explain_turn_error(event.url, event.errorCode, event.errorText)
 
     def _on_state(self, _event: object) -> None:
         # "disconnected" can recover. The liveness check decides how long to wait for that.
