@@ -14,7 +14,7 @@ from wraft.transport.common import Kind
 from wraft.web.app import CannotJoin, Room
 
 if TYPE_CHECKING:
-    from wraft.web.elements import JsElement
+    from wraft.web.app import JsElement
     from wraft.web.html import Child
 
 T = TypeVar("T")

@@ -18,19 +18,20 @@ methods run on the page's main thread and must not block.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias, TypeVar, overload
 
 if TYPE_CHECKING:
     from wraft.core import Call, Config, RaftError, StateChecks, Status
     from wraft.core.events import Event
     from wraft.core.interfaces import HasApplyState
-    from wraft.web.elements import JsElement
     from wraft.web.internals import Internals
 
 T_co = TypeVar("T_co", covariant=True)
 C = TypeVar("C")
 L = TypeVar("L")
 R = TypeVar("R")
+JsElement: TypeAlias = Any
+"""A DOM element. JavaScript's null is falsy, but is not None."""
 
 
 class CannotJoin(Exception):

@@ -30,8 +30,7 @@ from wraft.core import Call
 from wraft.core.errors import RaftError
 from wraft.core.keyvalue import KeyValue
 from wraft.transport.webrtc._browser.connection import BrowserConnection
-from wraft.web.app import FullRoom, PageOptions
-from wraft.web.elements import JsElement
+from wraft.web.app import FullRoom, JsElement, PageOptions
 
 link_faults = LinkFaults(BrowserConnection)
 

@@ -16,8 +16,7 @@ from wraft.core import RaftError
 from wraft.core.unstable import CommandDecoder, commands_of
 
 if TYPE_CHECKING:
-    from wraft.web.app import Change, FullRoom, Person
-    from wraft.web.elements import JsElement
+    from wraft.web.app import Change, FullRoom, JsElement, Person
 
 _LONG_INTEGER: Final = re.compile(rb"[:,\[]-?\d{16}")
 _NOT_FINITE: Final = re.compile(rb"\xcb[\x7f\xff][\xf0-\xff]")  # in MessagePack; JSON has `null`

@@ -21,8 +21,7 @@ from wraft.web.app import PageOptions
 from wraft.web.html import Child, Element, Node, nodes, with_event
 
 if TYPE_CHECKING:
-    from wraft.web.app import FullRoom, Page, Room
-    from wraft.web.elements import JsElement
+    from wraft.web.app import FullRoom, JsElement, Page, Room
 
 T = TypeVar("T")
 

@@ -10,8 +10,7 @@ from js import document
 from pyodide.ffi import create_proxy
 
 from wraft.core import Context
-from wraft.web.app import PageOptions, Room
-from wraft.web.elements import JsElement
+from wraft.web.app import JsElement, PageOptions, Room
 
 
 class Add(msgspec.Struct, tag=True):

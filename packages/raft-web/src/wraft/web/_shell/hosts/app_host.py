@@ -32,7 +32,6 @@ from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
 from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import Page
-from wraft.web.elements import listen
 
 
 def start(settings: str, ticker: Any, screens: Any) -> None:
@@ -64,8 +63,8 @@ class AppHost:
 
     def begin(self) -> None:
         """Listen to the page's events, then show what the URL asks for."""
-        listen(window, "hashchange", self._on_hash_change)
-        listen(window, "pageshow", self._on_page_show)
+        self._tab.listeners.add(window, "hashchange", self._on_hash_change)
+        self._tab.listeners.add(window, "pageshow", self._on_page_show)
         self._document.draw("messages")
         self._tab.open()
         self._document.spawn(self._begin())

@@ -27,12 +27,10 @@ from wraft.web._shell.ui.document import Document, Region
 from wraft.web._shell.ui.errors import error_screen, moved_screen
 from wraft.web._view.rendering import App
 from wraft.web.app import CannotJoin, PageOptions
-from wraft.web.elements import make
 
 if TYPE_CHECKING:
     from wraft.web._shell.page.settings import Settings
-    from wraft.web.app import FullRoom
-    from wraft.web.elements import JsElement
+    from wraft.web.app import FullRoom, JsElement
 
 _RESERVE_SPACE: Final = """(host, foot) => new ResizeObserver(() => {
   host.style.setProperty("--raft-foot", `${foot.offsetHeight}px`);
@@ -302,14 +300,14 @@ class _EmbeddedDocument(Document):
         if self._host is not None:
             return
         regions: tuple[Region, ...] = "messages", "old-version", "bar"
-        foot = make("div", "foot" if bar else "foot dialogs-only")
-        foot.append(*(make("div", "", data_region=one) for one in regions))
+        foot = _div("class", "foot" if bar else "foot dialogs-only")
+        foot.append(*(_div("data-region", one) for one in regions))
         sheet = CSSStyleSheet.new()
         sheet.replaceSync("".join(map(_static, ("shell.css", "member.css", "guest.css"))))
-        self._host = make("wraft-bar", "")
+        self._host = window.document.createElement("wraft-bar")
         tree = self._host.attachShadow(self.js_object(mode="open"))
         tree.adoptedStyleSheets = Array.of(sheet)
-        tree.append(make("div", "", foot, id="raft-shell"))
+        tree.append(_div("id", "raft-shell", foot))
         run_js(_RESERVE_SPACE)(self._host, foot)
         window.document.body.append(self._host)
         for region in regions:
@@ -338,6 +336,13 @@ class _EmbeddedDocument(Document):
     def script_url(self, script: str) -> str:
         """Return a URL from which the browser loads this script."""
         return self.object_url(script, "text/javascript")
+
+
+def _div(attribute: str, value: str, *children: JsElement) -> JsElement:
+    element = window.document.createElement("div")
+    element.setAttribute(attribute, value)
+    element.append(*children)
+    return element
 
 
 def _invitation_in_address() -> str | None:
