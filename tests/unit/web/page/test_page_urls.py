@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.web._shell.page.urls import MemberLink, PageAddress, introducer_urls, other_links
+from wraft.web._shell.page.urls import PageAddress, introducer_urls, other_links
 
 KEY = "0123456789abcdef0123456789abcdef"
 DEMO = ("wraft0.localhost:8000", "wraft1.localhost:8000", "wraft2.localhost:8000")
@@ -10,22 +10,22 @@ HERE = PageAddress("http:", "wraft1.localhost", "8000", "/todo/")
 
 
 def test_the_sites_other_hosts_have_a_link_each() -> None:
-    assert other_links(HERE, DEMO, KEY) == [
-        MemberLink("wraft0.localhost:8000", f"http://wraft0.localhost:8000/todo/?shared#{KEY}/"),
-        MemberLink("wraft2.localhost:8000", f"http://wraft2.localhost:8000/todo/?shared#{KEY}/"),
-    ]
+    assert other_links(HERE, DEMO, KEY) == {
+        "wraft0.localhost:8000": f"http://wraft0.localhost:8000/todo/?shared#{KEY}/",
+        "wraft2.localhost:8000": f"http://wraft2.localhost:8000/todo/?shared#{KEY}/",
+    }
 
 
 def test_the_default_port_is_that_of_the_page() -> None:
     address = PageAddress("http:", "a.localhost", "8123", "/todo/")
     links = other_links(address, ("a.localhost", "b.localhost"), KEY)
-    assert [link.host for link in links] == ["b.localhost:8123"]
+    assert list(links) == ["b.localhost:8123"]
 
 
 def test_links_keep_https_and_omit_its_default_port() -> None:
     address = PageAddress("https:", "a.example.org", "", "/apps/todo/")
     hosts = ("a.example.org:443", "B.example.org", "c.example.org:8443")
-    assert [link.url for link in other_links(address, hosts, KEY)] == [
+    assert list(other_links(address, hosts, KEY).values()) == [
         f"https://b.example.org/apps/todo/?shared#{KEY}/",
         f"https://c.example.org:8443/apps/todo/?shared#{KEY}/",
     ]
@@ -40,7 +40,7 @@ def test_links_keep_https_and_omit_its_default_port() -> None:
     ],
 )
 def test_on_an_unknown_host_there_are_no_other_links(address: PageAddress) -> None:
-    assert other_links(address, DEMO, KEY) == []
+    assert other_links(address, DEMO, KEY) == {}
 
 
 @pytest.mark.parametrize(

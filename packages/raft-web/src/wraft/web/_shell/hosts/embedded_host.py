@@ -175,7 +175,7 @@ class EmbeddedHost:
 
     @property
     def invitation(self) -> str:
-        return own_link(self._document.address, self.key, self._settings.link).url
+        return own_link(self._document.address, self.key, self._settings.link)
 
     def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
         callback()

@@ -130,27 +130,20 @@ class PageAddress(NamedTuple):
         return f"{self.hostname}:{self.port}" if self.port else self.hostname
 
 
-class MemberLink(NamedTuple):
-    """A link that adds a member to the cluster when it is opened."""
-
-    host: str
-    url: str
-
-
-def own_link(address: PageAddress, key: str, template: str = "") -> MemberLink:
+def own_link(address: PageAddress, key: str, template: str = "") -> str:
     """The link of this page. In another browser, or on another machine, it adds a member.
 
     :param template: the page's own link format, if it has one, containing `{key}`
     """
     if not template:
-        return MemberLink(address.host, _url(address, address.host, key))
+        return _url(address, address.host, key)
     page = f"{address.protocol}//{address.host}{address.path}"
-    return MemberLink(address.host, urljoin(page, template.replace("{key}", key)))
+    return urljoin(page, template.replace("{key}", key))
 
 
 def owner_link(address: PageAddress, key: str) -> str:
     """The link that also makes whoever opens it an owner."""
-    return own_link(address, key).url.replace(f"{LINK_QUERY}#", f"{OWNER_QUERY}#")
+    return own_link(address, key).replace(f"{LINK_QUERY}#", f"{OWNER_QUERY}#")
 
 
 def is_owner_link(text: str) -> bool:
@@ -158,17 +151,16 @@ def is_owner_link(text: str) -> bool:
     return OWNER_QUERY in unescape(text)
 
 
-def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> list[MemberLink]:
-    """The links on the site's other hosts; none if `hosts` does not have the host of this page.
+def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> dict[str, str]:
+    """The links on the site's other hosts, by host; none if `hosts` lacks that of this page.
 
     :param hosts: host names, with or without a port; the default is the port of this page
     """
     normal = [_normal(address, host) for host in hosts]
     own = _normal(address, address.host)
     if own not in normal:
-        return []
-    others = dict.fromkeys(host for host in normal if host != own)
-    return [MemberLink(host, _url(address, host, key)) for host in others]
+        return {}
+    return {host: _url(address, host, key) for host in normal if host != own}
 
 
 def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple[str, ...]:

@@ -76,7 +76,7 @@ class Invitation:
         self._new_link = new_link
         self.is_open = self._asks = False
         self._access = "edit"
-        self._urls = {"edit": own_link(document.address, key, document.settings.link).url}
+        self._urls = {"edit": own_link(document.address, key, document.settings.link)}
         self._codes: dict[str, str] = {}
         """The QR code of each kind of link that the dialog has shown."""
         self._copied = ""
@@ -86,7 +86,7 @@ class Invitation:
     async def _offer_view_link(self, platform: Platform) -> None:
         with suppress(Unsupported):  # An old browser still has the edit link.
             view_key = await view_key_of(self._key, platform)
-            self._urls["view"] = own_link(self._document.address, str(view_key)).url
+            self._urls["view"] = own_link(self._document.address, str(view_key))
             self._document.redraw()
 
     def open(self) -> None:
@@ -280,11 +280,10 @@ class Invitation:
         )
 
     def _other_windows(self) -> h.Child:
+        urls = other_links(self._document.address, self._document.settings.hosts, self._key)
         links = [
-            h.li(h.a(link.host, href=link.url, target="_blank", data_testid="member-link"))
-            for link in other_links(
-                self._document.address, self._document.settings.hosts, self._key
-            )
+            h.li(h.a(host, href=url, target="_blank", data_testid="member-link"))
+            for host, url in urls.items()
         ]
         return bool(links) and h.details(
             h.summary("More windows in this browser", data_testid="other-windows"),
