@@ -487,6 +487,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_proposals_are_refused_as_soon_as_the_closing_is_in_the_log",
         "core/_consensus/leader.py",
         "configuration.is_closed",
-        "raft.committed_configuration.is_closed",
+        "(configuration.is_closed and raft.commit_index >= raft.configuration_index)",
     ),
 )

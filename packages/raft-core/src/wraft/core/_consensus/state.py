@@ -70,7 +70,7 @@ class RaftState:
     # CPython's fast attribute access needs either slots or fewer than 30 attributes.
     __slots__ = (
         "accepted_round", "accepted_upto", "amnesia", "answers", "app", "applied_index",
-        "candidacy", "commit_index", "committed_configuration", "config", "configuration",
+        "candidacy", "commit_index", "config", "configuration",
         "configuration_index", "configurations", "confirmed_reads", "connected", "connected_since",
         "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
         "is_routine", "keepers", "lagging", "leader", "leader_heard", "leadership", "log",
@@ -152,8 +152,6 @@ class RaftState:
         self.uncommitted_configuration: float
         """``configuration_index``; ``inf`` once this member knows that it is committed."""
         self._start_configurations(self.snapshot, restored.entries)
-        self.committed_configuration = Configuration()
-        """The latest non-joint configuration that this member knows to be committed."""
         self.tombstones: frozenset[NodeId] = frozenset()
         """Members that a committed configuration has removed. Their messages are ignored."""
         self.removed = False
@@ -430,7 +428,6 @@ class RaftState:
         self.is_routine = False
         if not self.configuration.is_joint:
             self.tombstones = frozenset(self.configuration.tombstones)
-            self.committed_configuration = self.configuration
 
     # --- messages ------------------------------------------------------------------------------
 
