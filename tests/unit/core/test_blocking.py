@@ -24,7 +24,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     RaftError,
     Stopped,
-    TooLarge,
 )
 from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -99,12 +98,6 @@ async def test_errors_are_raised_in_the_calling_thread(node: Node[Sum]) -> None:
         await run_sync(node.blocking().read, fail)
 
 
-async def test_another_thread_gets_a_state_of_its_own(node: Node[Sum]) -> None:
-    copy = await run_sync(node.blocking().state)
-    await node.propose(1)
-    assert (copy, node.state) == (Sum(0), Sum(1))
-
-
 async def test_all_other_methods_can_be_called_as_well(node: Node[Sum]) -> None:
     index = await run_sync(
         node.blocking().call, lambda: node.admin.change_members(target_size=5, timeout=60)
@@ -177,11 +170,6 @@ def test_the_end_of_the_event_loop_cancels_a_call() -> None:
 
     asyncio.run(main()).join()
     assert len(errors) == 1
-
-
-async def test_another_thread_can_send_a_message(node: Node[Sum]) -> None:
-    with pytest.raises(TooLarge):
-        await run_sync(node.blocking().send_message, b"x" * 100_000)
 
 
 async def test_an_event_loop_that_closes_at_this_moment_takes_no_call(

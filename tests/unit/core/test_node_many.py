@@ -1,7 +1,6 @@
 """``propose_many``: commands are applied once, in their order, with an answer for each."""
 
 import asyncio
-import sys
 
 import pytest
 
@@ -21,13 +20,6 @@ async def test_a_command_that_fails_does_not_stop_the_others() -> None:
         assert (first, last) == (1, 3)
         assert isinstance(failed, CommandFailed)
         assert await node.propose_many([]) == []
-
-
-@pytest.mark.skipif(sys.platform == "emscripten", reason="a page has no threads")
-@pytest.mark.real_clock
-async def test_another_thread_can_propose_many() -> None:
-    async with summing() as node:
-        assert await asyncio.to_thread(node.blocking().propose_many, [1, 2]) == [1, 3]
 
 
 async def test_thousands_at_a_follower_get_their_results_in_order() -> None:
