@@ -91,7 +91,7 @@ class Member:
         if bootstraps:
             records.append(bootstrap_record(node_id, "cluster"))
         restored = restore(Journal(records), node_id)
-        proposals = Proposals.for_member(config, node_id, first=1)
+        proposals = Proposals(config, node_id, first=1)
         machine = StateMachine(KeyValue())
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)

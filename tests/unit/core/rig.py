@@ -69,7 +69,7 @@ class Rig:
         """How often the pump has run."""
         self.state = state or KeyValue()
         self.machine = StateMachine(self.state, max_clients=max_clients)
-        self.proposals = Proposals.for_member(self.config, "me", first=1)
+        self.proposals = Proposals(self.config, "me", first=1)
         self.queue = DurableQueue({}, self.machine, self.config, client="queue", first=1)
         configuration = configuration or Configuration.of(voters)
         restored = Restored(node_id, sequence=1)

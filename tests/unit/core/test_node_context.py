@@ -128,7 +128,7 @@ async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
 
 async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> None:
     def batch(sender: str) -> tuple[int, bytes]:
-        proposals = Proposals.for_member(QUICK, "script", first=1, sender=sender)
+        proposals = Proposals(QUICK, "script", first=1, sender=sender)
         proposals.add(StateMachine(Table()).encode_command(Table.sit()), 0, 1, lambda _: None)
         proposed = proposals.take(0, 0)
         return proposed.request, proposed.data
@@ -152,7 +152,7 @@ async def test_nobody_can_propose_a_timer_only_command() -> None:
         with pytest.raises(TypeError, match="score is timer-only"):
             await node.propose_many([Table.sit(), Table.score()])
         await node.propose(Table.deal(5))
-        proposals = Proposals.for_member(QUICK, "script", first=1, sender="")
+        proposals = Proposals(QUICK, "script", first=1, sender="")
         proposals.add(data, 0, 1, lambda _: None)
         proposed, client = proposals.take(0, 0), Mock()
         node.serve_client("script", client).propose(proposed.request, proposed.data)

@@ -305,7 +305,7 @@ class Client:
 
 async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
     client = Client()
-    proposals = Proposals.for_member(Config(), "client", first=1)
+    proposals = Proposals(Config(), "client", first=1)
     encode = StateMachine(KeyValue()).encode_command
     async with member(bootstrap=True) as node:
         port = node.serve_client("client", client)

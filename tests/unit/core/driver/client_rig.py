@@ -17,7 +17,7 @@ class Client:
 
     def __init__(self, name: str, rig: Rig, *, first: int = 100) -> None:
         self.name = name
-        self.proposals = Proposals.for_member(Config(), name, first=first)
+        self.proposals = Proposals(Config(), name, first=first)
         self.results: list[object] = []
         self.refusals: list[Answer] = []
         self.again: Proposed | None = None

@@ -1,5 +1,7 @@
 """Each proposal ends once, with its result or with an error that says what is known about it."""
 
+from unittest.mock import patch
+
 import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
@@ -42,14 +44,9 @@ class Client:
     """Makes proposals, and lists the answers to each. Time starts at 0."""
 
     def __init__(self, limit: int = 100) -> None:
-        self.proposals = Proposals(
-            "me",
-            first=FIRST,
-            retry_interval=RETRY,
-            limit=limit,
-            max_bytes=4096,
-            batch_bytes=1000,
-        )
+        config = Config(retry_interval=RETRY, max_append_bytes=2000)
+        with patch.multiple(Proposals.__module__, MAX_PENDING=limit, MAX_UNCOMMITTED_BYTES=4096):
+            self.proposals = Proposals(config, "me", first=FIRST)
         self.answers: dict[int, list[Outcome | RaftError]] = {}
 
     def add(self, now: float = 0.0, timeout: float = TIMEOUT, command: bytes = b"command") -> int:
@@ -102,7 +99,7 @@ def test_a_batch_is_ready_with_a_quarter_of_the_pending_proposals() -> None:
 @lowered(MAX_PROPOSAL_BYTES=1000)
 def test_no_batch_exceeds_max_proposal_bytes() -> None:
     config = Config()
-    proposals = Proposals.for_member(config, "0123456789abcdef", first=2**63, sender="m" * 128)
+    proposals = Proposals(config, "0123456789abcdef", first=2**63, sender="m" * 128)
     for _ in range(100):
         proposals.add(bytes(20), 0.0, 9.0, lambda _: None)
     while proposals.waiting:
@@ -360,7 +357,7 @@ TestAnyOrder.settings = settings(max_examples=50, stateful_step_count=30)
 
 def test_a_command_that_the_leader_may_refuse_has_its_own_batch() -> None:
     rig = Rig()
-    proposals = Proposals.for_member(rig.config, "me", first=1)
+    proposals = Proposals(rig.config, "me", first=1)
     answers: list[Outcome | RaftError] = []
     for version in (0, 0, 2, 2, 0):
         proposals.add(b"x", 0.0, 5.0, answers.append, version)
@@ -379,7 +376,7 @@ def test_a_command_that_the_leader_may_refuse_has_its_own_batch() -> None:
 
 
 def test_commands_that_are_given_up_before_they_have_a_batch_leave_nothing() -> None:
-    proposals = Proposals.for_member(Rig().config, "me", first=1)
+    proposals = Proposals(Rig().config, "me", first=1)
     answers: list[Outcome | RaftError] = []
     proposals.add(b"x", 0.0, 1.0, answers.append, 2)
     proposals.due(2.0)

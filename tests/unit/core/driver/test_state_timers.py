@@ -92,7 +92,7 @@ class Member:
         self.raft = Rig().raft
         self.machine = StateMachine(state)
         with lowered(MAX_PENDING=5):
-            self.proposals = Proposals.for_member(Config(), "me", first=1)
+            self.proposals = Proposals(Config(), "me", first=1)
         self.timers = StateTimers(Config(), self.raft, self.machine, self.proposals)
 
     def lead(self, term: int) -> "Member":

@@ -8,7 +8,7 @@ applied only once. The caller supplies the time; this module does no I/O.
 from collections.abc import Callable, Container, Sequence
 from functools import partial
 from math import inf
-from typing import Final, Self, TypeAlias
+from typing import Final, TypeAlias
 
 from msgspec import Struct
 
@@ -131,35 +131,22 @@ class Proposals(Timed):
     :param client: unique among all clients that ever existed
     :param first: the number of the first request. It must be random: an answer for an earlier
         incarnation may still arrive, and must not match a new request
-    :param retry_interval: seconds without an answer after which a batch is retried
-    :param limit: how many proposals may be pending
-    :param max_bytes: how many bytes of commands may be pending. A leader accepts no more
-        uncommitted bytes anyway
-    :param batch_bytes: the size of a batch; a larger command is proposed alone
     :param sender: see ``SessionCommands``
     """
 
-    def __init__(
-        self,
-        client: str,
-        *,
-        first: RequestId,
-        retry_interval: float,
-        limit: int,
-        max_bytes: int,
-        batch_bytes: int,
-        sender: str = "",
-    ) -> None:
+    def __init__(self, config: Config, client: str, *, first: RequestId, sender: str = "") -> None:
         self.client = client
         self._sender = sender
         self.leader: NodeId | None = None
         """The last known leader, for error messages."""
         self.waiting: list[bytes] = []
         """The newest commands, which are not in a batch yet."""
-        self._retry_interval = retry_interval
-        self._limit = limit
-        self._max_bytes = max_bytes
-        self._batch_bytes = batch_bytes
+        self._retry_interval = config.retry_interval
+        self._limit = MAX_PENDING
+        self._max_bytes = MAX_UNCOMMITTED_BYTES
+        """A leader accepts no more uncommitted bytes anyway."""
+        self._batch_bytes = max_batch_bytes(config, sender)
+        """A larger command is proposed alone."""
         self.pending: dict[RequestId, _Pending] = {}
         """All proposals without a result. Treat it as read-only."""
         self._batches: dict[RequestId, ProposalBatch] = {}
@@ -170,18 +157,6 @@ class Proposals(Timed):
         it is not the default)."""
         self._bytes = 0
         self._next = self._oldest = first
-
-    @classmethod
-    def for_member(cls, config: Config, client: str, *, first: RequestId, sender: str = "") -> Self:
-        return cls(
-            client,
-            first=first,
-            retry_interval=config.retry_interval,
-            limit=MAX_PENDING,
-            max_bytes=MAX_UNCOMMITTED_BYTES,
-            batch_bytes=max_batch_bytes(config, sender),
-            sender=sender,
-        )
 
     def __len__(self) -> int:
         return len(self.pending)

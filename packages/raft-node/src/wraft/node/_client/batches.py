@@ -31,7 +31,7 @@ class Batches:
         """See `Hello.client`."""
         self._send = send
         self._loop = asyncio.get_running_loop()
-        self._proposals = Proposals.for_member(_CONFIG, self.client, first=secrets.randbits(47))
+        self._proposals = Proposals(_CONFIG, self.client, first=secrets.randbits(47))
         self._proposed_at = 0
         self._state_version = 0
         self._has_leader = False

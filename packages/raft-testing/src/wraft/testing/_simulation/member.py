@@ -270,7 +270,7 @@ class SimulatedMember:
 
     def _new_proposals(self) -> ObservedProposals:
         client = f"{self.node_id}.{self.incarnation}"
-        proposals = ObservedProposals.for_member(
+        proposals = ObservedProposals(
             self.config, client, first=self._rng.getrandbits(47), sender=self.node_id
         )
         proposals.environment = self._environment
