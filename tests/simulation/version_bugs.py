@@ -106,7 +106,7 @@ VERSION_BUGS = (
     Bug(
         "a read sees a state that is out of date",
         "read",
-        "self._machine.error or self._machine.replay_error or self.corruption.refusal:",
+        "self.machine.error or self.machine.replay_error or self.corruption.refusal:",
         "None:",
         (),
         shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",

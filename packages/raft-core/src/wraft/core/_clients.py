@@ -25,7 +25,6 @@ from wraft.core.errors import OutcomeUnknown, Stopped
 if TYPE_CHECKING:  # A client should not load the algorithm.
     from wraft.core._driver.driver import Driver
     from wraft.core._driver.remote_clients import RemoteClient
-    from wraft.core._state_machine.state_machine import StateMachine
 
 
 T = TypeVar("T")
@@ -145,11 +144,8 @@ class NodeThread:
 class ClientPort:
     """Accepts one client's batches until ``close``. Created by ``Node.serve_client``."""
 
-    def __init__(
-        self, driver: Driver, machine: StateMachine, name: str, client: RemoteClient
-    ) -> None:
+    def __init__(self, driver: Driver, name: str, client: RemoteClient) -> None:
         self._driver = driver
-        self._machine = machine
         self.name = name
         """The name of the client's session."""
         self._client = client
@@ -158,12 +154,12 @@ class ClientPort:
     @property
     def proposed_at(self) -> int:
         """The value for the client to pass to ``Proposals.take``. A stale value is safe."""
-        return self._machine.sessions.command_count
+        return self._driver.machine.sessions.command_count
 
     @property
     def state_version(self) -> int:
         """The version of the state that the cluster uses."""
-        return self._machine.version
+        return self._driver.machine.version
 
     @property
     def cluster(self) -> tuple[str, int]:
@@ -183,7 +179,7 @@ class ClientPort:
 
         :raises UnsupportedVersion: this version does not know a command, or one of its fields
         """
-        return self._machine.decode_commands(batch.commands)
+        return self._driver.machine.decode_commands(batch.commands)
 
     def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.

@@ -208,7 +208,7 @@ class Status(Struct, frozen=True, kw_only=True):
 
 def status_of_member(driver: Driver) -> Status:
     """Return a member's full status, including what only the driver knows."""
-    status = status_of(driver.raft, driver.error)
+    status, machine = status_of(driver.raft, driver.error), driver.machine
     return replace(
         status,
         comparison=driver.corruption.comparison(),
@@ -223,10 +223,10 @@ def status_of_member(driver: Driver) -> Status:
         state=replace(
             status.state,
             error=driver.state_error,
-            missing_release=driver.missing_release,
-            stuck_entry=driver.stuck_entry,
-            unstorable=driver.unstorable,
-            undone_change=driver.undone_change,
+            missing_release=machine.missing_release,
+            stuck_entry=machine.stuck_entry,
+            unstorable=machine.unstorable,
+            undone_change=None if machine.mirror is None else machine.mirror.undone,
         ),
         log=replace(
             status.log,

@@ -116,7 +116,7 @@ keep the pump running forever and starve the event loop.
 
 
 class Driver:
-    """Runs the algorithm for one member. Treat ``raft`` as read-only.
+    """Runs the algorithm for one member. Treat ``raft`` and ``machine`` as read-only.
 
     Any method may run the pump, and so may invoke callbacks before it returns.
 
@@ -138,7 +138,6 @@ class Driver:
         "_inbox",
         "_journal",
         "_log_clock",
-        "_machine",
         "_needed_peers",
         "_now",
         "_on_needed_peers",
@@ -162,6 +161,7 @@ class Driver:
         "error",
         "error_type",
         "is_routine",
+        "machine",
         "operations",
         "peer_headers",
         "quota",
@@ -199,7 +199,7 @@ class Driver:
         self.operations = Operations(proposals.client, retry_interval=config.retry_interval)
         self.clock = clock
         self._config = config
-        self._machine = machine
+        self.machine = machine
         self._proposals = proposals
         self._queue = queue
         self.clients = RemoteClients()
@@ -266,32 +266,12 @@ class Driver:
     @property
     def state_error(self) -> str | None:
         """Why this member has stopped applying entries, or how its replay differed; or None."""
-        return self._machine.error or self._machine.replay_error
-
-    @property
-    def missing_release(self) -> int:
-        """The number of the cluster's release if this member lacks it; otherwise 0."""
-        return self._machine.missing_release
-
-    @property
-    def stuck_entry(self) -> Index:
-        """The entry with commands that this member cannot apply, or 0."""
-        return self._machine.stuck_entry
+        return self.machine.error or self.machine.replay_error
 
     @property
     def compaction_error(self) -> str | None:
         """Why this member takes no snapshots, or None."""
-        return self._machine.unstorable or self.corruption.dispute or self._compaction.error
-
-    @property
-    def unstorable(self) -> str | None:
-        """Which value of the state cannot be stored, or None."""
-        return self._machine.unstorable
-
-    @property
-    def undone_change(self) -> str | None:
-        """The latest change made outside a command, or None."""
-        return None if self._machine.mirror is None else self._machine.mirror.undone
+        return self.machine.unstorable or self.corruption.dispute or self._compaction.error
 
     # --- clients -------------------------------------------------------------------------------
 
@@ -304,11 +284,11 @@ class Driver:
         :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
             not called
         """
-        if self.error is not None or self._machine.replay_error:
+        if self.error is not None or self.machine.replay_error:
             self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals, in_use = self._proposals, self._machine.version
+        proposals, in_use = self._proposals, self.machine.version
         if self._pumping:  # The running pump will take it in another step.
             return proposals.add(command, self._now, timeout, done, state_version, in_use=in_use)
         now = self.clock()
@@ -331,7 +311,7 @@ class Driver:
         self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals, in_use, now = self._proposals, self._machine.version, self.clock()
+        proposals, in_use, now = self._proposals, self.machine.version, self.clock()
         requests = proposals.add_many(
             commands, now, timeout, done, state_version, in_use=in_use, sender=sender
         )
@@ -355,9 +335,9 @@ class Driver:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
         outcomes = None
-        if batch.state_version <= self._machine.supported_version:  # Or the leader rejects it.
+        if batch.state_version <= self.machine.supported_version:  # Or the leader rejects it.
             try:
-                outcomes = self._machine.known_outcomes(batch.data)
+                outcomes = self.machine.known_outcomes(batch.data)
             except UnsupportedVersion:
                 client.on_answers([refuse_too_new(self.raft, batch.request)])
                 return
@@ -366,7 +346,7 @@ class Driver:
             self._inbox.append(batch)
             self._pump()
         else:
-            count = self._machine.sessions.command_count
+            count = self.machine.sessions.command_count
             client.on_applied(batch.request, outcomes, batch.data, count)
 
     def propose_queued(self) -> None:
@@ -389,7 +369,7 @@ class Driver:
         """
         if self.error is not None:
             raise Stopped(f"this member takes no reads: {self.error}")
-        if reason := self._machine.error or self._machine.replay_error or self.corruption.refusal:
+        if reason := self.machine.error or self.machine.replay_error or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
         read = self._reads.add(done, now, timeout)
@@ -418,13 +398,13 @@ class Driver:
         if self.state_error is not None:
             raise StateFailed(self.state_error)
         try:
-            return self._machine.snapshot()
+            return self.machine.snapshot()
         except Exception as error:  # `State.snapshot` is the user's code.
-            raise StateFailed(self._machine.unstorable or str(error)) from error
+            raise StateFailed(self.machine.unstorable or str(error)) from error
 
     def export_json(self) -> bytes:
         """See ``Admin.export_json``."""
-        state = self._machine.state
+        state = self.machine.state
         try:
             return export_json(state)
         except Exception as error:  # The user's values.
@@ -439,8 +419,8 @@ class Driver:
 
     def _require_serving(self) -> None:
         self.require_running()
-        if self._machine.replay_error:  # The results would come from a state that may be wrong.
-            raise StateFailed(self._machine.replay_error)
+        if self.machine.replay_error:  # The results would come from a state that may be wrong.
+            raise StateFailed(self.machine.replay_error)
 
     def add_advice(self, error: RaftError) -> RaftError:
         """Return this error, with advice if the cluster is closed or has not started yet."""
@@ -577,7 +557,7 @@ class Driver:
 
     def _answer_duplicates(self, peer: NodeId, message: Forward) -> Forward:
         """Return the proposals that have not been applied yet, and answer the others."""
-        new, answers, errors = split_forwarded(message, self._machine)
+        new, answers, errors = split_forwarded(message, self.machine)
         for request, error in errors.items():
             self._drop(peer, error)
             if self.raft.role is Role.LEADER:
@@ -700,7 +680,7 @@ class Driver:
         """Whether an unusual condition persists that every step must check."""
         return bool(
             self._asked_leader is None
-            or self._machine.error is not None
+            or self.machine.error is not None
             or self.raft.wants_snapshot
             or self.raft.configuration_index != self.audit.index
             or self.corruption.copy is not None
@@ -718,7 +698,7 @@ class Driver:
             if self._reads.is_ready:
                 inputs.append(self._reads.take(now))
             if proposals.waiting and proposals.is_ready():
-                inputs.append(proposals.take(now, self._machine.sessions.command_count))
+                inputs.append(proposals.take(now, self.machine.sessions.command_count))
             if not inputs and (steps or not tick):
                 return
             if steps:
@@ -767,14 +747,14 @@ class Driver:
             self.dropped.add_incompatible(peer, message)
         if has_new_leader:
             self._ask_new_leader()
-        if self._machine.error is not None:
-            self._fail_stuck_proposals(self._machine.error)
+        if self.machine.error is not None:
+            self._fail_stuck_proposals(self.machine.error)
         if raft.removed:
             self._halt_removed()
 
     def _offer_version(self) -> None:
         """Set the state version that this member announces."""
-        raft, version = self.raft, self._machine.supported_version
+        raft, version = self.raft, self.machine.supported_version
         if not self.corruption.may_raise_version:
             version = min(version, raft.configuration.state_version)
         if version != raft.versions.own:
@@ -823,7 +803,7 @@ class Driver:
             self._inbox += self._queue.take(self._now, self.raft)
 
     def _apply(self, out: Output) -> None:
-        machine, corruption, entries = self._machine, self.corruption, out.apply
+        machine, corruption, entries = self.machine, self.corruption, out.apply
         if out.install is not None:
             self._applier.install(out.install)
             index = out.install.index
@@ -854,7 +834,7 @@ class Driver:
         self.corruption.stop_at, self.is_routine = 0, False
         if count < (1 if out.install is None else 0):
             return out.apply
-        if self._machine.error is None:
+        if self.machine.error is None:
             self._applier.apply(out.apply[:count], out.resolved)
         self.corruption.on_reached(index)
         return out.apply[count:]
@@ -911,7 +891,7 @@ class Driver:
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
         started, is_slow = self.clock(), self._compaction.is_slow
-        data = self._compaction.take_snapshot(self._machine)
+        data = self._compaction.take_snapshot(self.machine)
         if (seconds := self.clock() - started) > self._config.election_timeout / 2:
             _log.warning(
                 "member %s was blocked for %.1f s while taking a snapshot, which can cause "
@@ -920,7 +900,7 @@ class Driver:
                 seconds,
             )
         if isinstance(data, str):
-            self._compaction.error = None if self._machine.unstorable else data
+            self._compaction.error = None if self.machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
             self._journal.evidence = {index: self.corruption.evidence_at(index)}

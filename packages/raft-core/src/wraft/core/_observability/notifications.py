@@ -106,7 +106,7 @@ class Notifications:
             tuple(driver.dropped.incompatible),
             tuple(driver.peer_headers.other_clusters),
             driver.state_error,
-            driver.unstorable,
+            driver.machine.unstorable,
             driver.corruption.corrupt_members,
             outdated_members(raft),
             lagging_members(raft),
