@@ -2,7 +2,7 @@ import pytest
 
 from tests.simulation.known_bugs import inserted
 from tests.simulation.replication_bugs import REPLICATION_BUGS
-from wraft.testing import SimulationFailed, profile_of, simulate
+from wraft.testing import SimulationFailed, simulate
 from wraft.testing import _campaign as campaign
 from wraft.testing.__main__ import main
 from wraft.testing._campaign import Order, explain, run, run_seeds
@@ -22,7 +22,6 @@ def test_it_runs_all_seeds_on_several_processes(monkeypatch: pytest.MonkeyPatch)
     alone = run_seeds(order, range(5, 35))
     assert (total.seeds, total.failed) == (30, [])
     assert (total.steps, total.counts) == (alone.steps, alone.counts)
-    assert set(total.by_profile) == {profile_of(seed).name for seed in range(5, 35)}
     assert lines[0] == "30 histories of all profiles, 2 processes"
     assert lines[2].startswith("30 of 30: ")
     assert "30 histories, " in lines[3]

@@ -13,9 +13,8 @@ exist, because each change sends the history down a different path.
 import logging
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
-from contextlib import contextmanager
-from itertools import islice
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 from os import cpu_count
 from time import monotonic
 from typing import TypeVar
@@ -51,8 +50,6 @@ class Result(Struct):
     steps: int = 0
     counts: Counter[str] = field(default_factory=Counter)
     """How often each event has occurred."""
-    by_profile: Counter[str] = field(default_factory=Counter)
-    """The number of histories of each profile."""
     failed: list[int] = []
     """The seeds that broke an invariant."""
 
@@ -60,7 +57,6 @@ class Result(Struct):
         self.seeds += other.seeds
         self.steps += other.steps
         self.counts += other.counts
-        self.by_profile += other.by_profile
         self.failed += other.failed
 
 
@@ -72,8 +68,12 @@ def run(order: Order, report: Callable[[str], None]) -> Result:
     report(f"{order.seeds} histories of {order.profile or 'all profiles'}, {order.jobs} processes")
     total = Result()
     start = last_report = monotonic()
+    seeds = range(order.first, order.first + order.seeds)
+    chunks = (seeds[at : at + CHUNK] for at in range(0, len(seeds), CHUNK))
+    # Simulated members stop all the time, so their log is only noise.
+    pool = ProcessPoolExecutor(order.jobs, initializer=logging.disable)
     try:
-        for result in _results(order):
+        for result in pool.map(partial(run_seeds, order), chunks):
             total.add(result)
             now = monotonic()
             if now - last_report >= REPORT_INTERVAL:
@@ -83,6 +83,8 @@ def run(order: Order, report: Callable[[str], None]) -> Result:
                 break
     except KeyboardInterrupt:
         report("stopped")
+    finally:
+        pool.shutdown(cancel_futures=True)
     for line in summary(total, monotonic() - start):
         report(line)
     if total.failed:
@@ -93,8 +95,6 @@ def run(order: Order, report: Callable[[str], None]) -> Result:
 def summary(total: Result, seconds: float) -> Iterator[str]:
     """Describe the results, line by line."""
     yield f"{total.seeds} histories, {_speed(total, seconds)}, {len(total.failed)} failed"
-    profiles = (f"{count} {name}" for name, count in sorted(total.by_profile.items()))
-    yield f"profiles: {', '.join(profiles)}"
     yield "events:"
     width = max(map(len, total.counts), default=0)
     for event, count in sorted(total.counts.items()):
@@ -119,52 +119,18 @@ def _profile(order: Order, seed: int) -> Profile:
     return PROFILES[order.profile] if order.profile else profile_of(seed)
 
 
-def _results(order: Order) -> Iterator[Result]:
-    """Yield results as they complete. Few tasks are queued at a time, to allow stopping early."""
-    starts = iter(range(order.first, order.first + order.seeds, CHUNK))
-    with ProcessPoolExecutor(order.jobs) as pool:
-        pending: set[Future[Result]] = set()
-        try:
-            while True:
-                for start in islice(starts, 2 * order.jobs - len(pending)):
-                    stop = min(start + CHUNK, order.first + order.seeds)
-                    pending.add(pool.submit(run_seeds, order, range(start, stop)))
-                if not pending:
-                    return
-                done, pending = wait(pending, return_when=FIRST_COMPLETED)
-                for future in done:
-                    yield future.result()
-        finally:
-            pool.shutdown(cancel_futures=True)
-
-
-@contextmanager
-def quiet() -> Iterator[None]:
-    """Suppress the log of ``wraft.core``, since simulated members stop all the time."""
-    log = logging.getLogger("wraft.core")
-    level = log.level
-    log.setLevel(logging.CRITICAL + 1)
-    try:
-        yield
-    finally:
-        log.setLevel(level)
-
-
 def run_seeds(order: Order, seeds: Sequence[int]) -> Result:
     """Run these seeds in this process."""
     result = Result()
-    with quiet():
-        for seed in seeds:
-            profile = _profile(order, seed)
-            result.seeds += 1
-            result.by_profile[profile.name] += 1
-            try:
-                world = simulate(seed, profile=profile, steps=order.steps)
-            except SimulationFailed as failure:
-                result.failed.append(seed)
-                world = failure.world
-            result.steps += world.cluster.steps
-            result.counts.update(world.counts)
+    for seed in seeds:
+        result.seeds += 1
+        try:
+            world = simulate(seed, profile=_profile(order, seed), steps=order.steps)
+        except SimulationFailed as failure:
+            result.failed.append(seed)
+            world = failure.world
+        result.steps += world.cluster.steps
+        result.counts.update(world.counts)
     return result
 
 
