@@ -4,6 +4,7 @@ Records are durable immediately, so the coroutines of ``wraft.core._journal`` ne
 """
 
 from collections.abc import Callable, Coroutine
+from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from wraft.core import NodeId
@@ -15,26 +16,18 @@ from wraft.core.recovery import NewCluster, force_new_cluster
 T = TypeVar("T")
 
 
+@dataclass
 class OfflineStorage:
-    """A ``Storage`` over a journal in memory.
+    """A ``Storage`` over a journal in memory."""
 
-    :param load: returns the journal
-    :param store: adds a record
-    :param drop_last: removes the last record, which is torn
-    """
-
-    def __init__(
-        self,
-        load: Callable[[], Journal],
-        store: Callable[[bytes], None],
-        drop_last: Callable[[], object],
-    ) -> None:
-        self._load = load
-        self._store = store
-        self.drop_last = drop_last
+    read: Callable[[], Journal]
+    store: Callable[[bytes], None]
+    """Adds a record."""
+    drop_last: Callable[[], object]
+    """Removes the last record, which is torn."""
 
     async def load(self) -> Journal:
-        return self._load()
+        return self.read()
 
     def append(
         self,
@@ -43,7 +36,7 @@ class OfflineStorage:
         *,
         sync: bool = False,  # noqa: ARG002 - see Storage
     ) -> None:
-        self._store(record)
+        self.store(record)
         done(None)
 
     def checkpoint(
