@@ -44,10 +44,8 @@ def test_the_models_of_keyvalue_behave_like_it(
         encoded = after
 
 
-class StaleReads:
+class StaleReads(CounterModel):
     """A counter whose reads, which add 0, may return an earlier sum."""
-
-    initial = 0
 
     def step(self, state: int, wanted: int, output: object) -> int | None:
         if wanted == 0 and isinstance(output, int):

@@ -2,7 +2,7 @@
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import Any, Generic, Protocol, TypeAlias, TypeVar
+from typing import Any, Generic, TypeAlias, TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -13,42 +13,25 @@ from wraft.core.interfaces import State
 from wraft.testing.linearizability._operations import UNKNOWN, Unknown
 
 S = TypeVar("S")
-Input_contra = TypeVar("Input_contra", contravariant=True)
-Output_contra = TypeVar("Output_contra", contravariant=True)
 Input = TypeVar("Input")
 Output = TypeVar("Output")
 
 
-class Model(Protocol[S, Input_contra, Output_contra]):
+class Model(ABC, Generic[S, Input, Output]):
     """A sequential specification. States must be hashable and immutable, and not None."""
 
-    @property
-    def initial(self) -> S:
-        """The state of a key before its first operation."""
-        ...
-
-    def step(self, state: S, wanted: Input_contra, output: Output_contra | Unknown, /) -> S | None:
-        """Return the state after an operation, or None if the operation cannot have this output.
-
-        :param output: ``UNKNOWN`` if the operation did not return, which allows any output
-        """
-        ...
-
-
-class SequentialModel(ABC, Generic[S, Input, Output]):
-    """A ``Model`` in which the state determines the output. Subclasses define ``apply``."""
-
-    @property
-    @abstractmethod
-    def initial(self) -> S:
-        """See ``Model``."""
+    initial: S
+    """The state of a key before its first operation."""
 
     @abstractmethod
     def apply(self, state: S, wanted: Input, /) -> tuple[S, Output]:
         """Return the state after an operation, and its output."""
 
     def step(self, state: S, wanted: Input, output: Output | Unknown, /) -> S | None:
-        """See ``Model``."""
+        """Return the state after an operation, or None if the operation cannot have this output.
+
+        :param output: ``UNKNOWN`` if the operation did not return, which allows any output
+        """
         after, right = self.apply(state, wanted)
         return after if output is UNKNOWN or output == right else None
 
@@ -84,15 +67,13 @@ KeyValueInput: TypeAlias = Get | Put | Delete | CompareAndSet
 Value: TypeAlias = tuple[str, ...]
 
 
-class KeyValueModel(SequentialModel[Value, KeyValueInput, str | None]):
+class KeyValueModel(Model[Value, KeyValueInput, str | None]):
     """Models one key of ``KeyValue``. Each operation returns the previous value.
 
     The state is ``(value,)``, or ``()`` without a value.
     """
 
-    @property
-    def initial(self) -> Value:
-        return ()
+    initial: Value = ()
 
     def apply(self, state: Value, wanted: KeyValueInput, /) -> tuple[Value, str | None]:
         before = state[0] if state else None
@@ -105,21 +86,17 @@ class KeyValueModel(SequentialModel[Value, KeyValueInput, str | None]):
         return state, before
 
 
-class CounterModel(SequentialModel[int, int, int]):
+class CounterModel(Model[int, int, int]):
     """A counter. The input is added to it, and the output is the sum. A read adds 0."""
 
     def __init__(self, initial: int = 0) -> None:
-        self._initial = initial
-
-    @property
-    def initial(self) -> int:
-        return self._initial
+        self.initial = initial
 
     def apply(self, state: int, wanted: int, /) -> tuple[int, int]:
         return state + wanted, state + wanted
 
 
-class StateModel(SequentialModel[bytes, Input, Output]):
+class StateModel(Model[bytes, Input, Output]):
     """Uses your own ``State`` as its specification, with a single key for all operations.
 
     Every step decodes and encodes the state, so keep it small. Commands get an empty context.
@@ -129,12 +106,8 @@ class StateModel(SequentialModel[bytes, Input, Output]):
 
     def __init__(self, make: Callable[[], State]) -> None:
         state: Any = make()
-        self._initial = msgspec.msgpack.encode(state)
+        self.initial = msgspec.msgpack.encode(state)
         self._decode: Callable[[bytes], Any] = msgspec.msgpack.Decoder(type(state)).decode
-
-    @property
-    def initial(self) -> bytes:
-        return self._initial
 
     def apply(self, state: bytes, wanted: Input, /) -> tuple[bytes, Output]:
         copy = self._decode(state)
