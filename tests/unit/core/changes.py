@@ -41,9 +41,7 @@ def change(
     member: Member,
     *,
     add: str = "",
-    promote: str = "",
     demote: str = "",
-    learn: str = "",
     remove: Iterable[NodeId] = "",
     target_size: int | None = None,
     name: str = "me.1",
@@ -57,9 +55,7 @@ def change(
     :param after: the name of the last change that the client knows
     :param by: the member that forwards the request; "" is this one
     """
-    wanted = MembersChange(
-        tuple(add), tuple(promote), tuple(demote), tuple(learn), tuple(remove), target_size
-    )
+    wanted = MembersChange(tuple(add), tuple(demote), tuple(remove), target_size)
     request = ForwardedChange(name, attempt, wanted, after, expected)
     return member.step(Received(by, request) if by else OperationRequested(request))
 

@@ -40,7 +40,7 @@ entries = st.builds(
 answers = st.builds(Answer, request=numbers, status=st.sampled_from([0, 1, 2, 3, 4]), data=payloads)
 
 some = st.lists(names, max_size=3).map(tuple)
-changes = st.builds(MembersChange, some, some, some, some, some, st.none() | numbers)
+changes = st.builds(MembersChange, some, some, some, st.none() | numbers)
 
 fetches = st.builds(FetchLog, numbers, numbers, numbers)
 

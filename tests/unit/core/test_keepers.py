@@ -217,7 +217,7 @@ async def test_keepers_and_members_do_not_vote_together() -> None:
     await people.begin()
     async with people.visit("ann") as ann:
         await ann.propose("second")
-        for change in {"promote": ["ann"]}, {"remove": ["@0"]}:
+        for change in {"add": ["ann"]}, {"remove": ["@0"]}:
             with pytest.raises(OperationRefused, match="keepers"):
                 await ann.admin.change_members(**change)  # type: ignore[arg-type]
     with pytest.raises(InvalidConfig, match="keeper"):

@@ -81,11 +81,11 @@ async def test_refused_changes() -> None:
         with pytest.raises(OperationRefused, match="not a member of this cluster"):
             await node.admin.change_members(remove=["x"])
         with pytest.raises(OperationRefused, match="expected index 9"):
-            await node.admin.change_members(learn=[B], expected_index=9)
+            await node.admin.change_members(add=[B], expected_index=9)
         with pytest.raises(OperationRefused, match="x did not catch up within"):
             await node.admin.change_members(add=["x"])
         with pytest.raises(OperationRefused, match="too many members"):
-            await node.admin.change_members(learn=[f"{number:0100}" for number in range(3000)])
+            await node.admin.change_members(add=[f"{number:0100}" for number in range(3000)])
         assert node.status().voters == (A,)
     with pytest.raises(Stopped):
         await node.admin.change_members(remove=[C])
@@ -96,9 +96,9 @@ async def test_refused_changes() -> None:
     [
         ({"add": B}, f"add is '{B}', but must be a list of strings"),
         ({"remove": [None]}, "an item of remove is None, but must be a string"),
-        ({"promote": [5]}, "an item of promote is 5"),
+        ({"add": [5]}, "an item of add is 5"),
         ({"demote": [""]}, "an item of demote is ''"),
-        ({"learn": None}, "learn is None"),
+        ({"demote": None}, "demote is None"),
         ({"replace": [A, B]}, "but must be a dict from old ids to new ones"),
         ({"replace": {A: None}}, "an item of replace is None"),
         ({"target_size": "3"}, "target_size is '3', but must be a whole number of 0 or more"),

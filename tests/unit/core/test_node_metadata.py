@@ -102,7 +102,9 @@ async def test_metadata_has_a_limit_of_its_own() -> None:
         for size in (MAX_METADATA_BYTES // 4, MAX_METADATA_BYTES):
             with pytest.raises(OperationRefused, match=f"may take {MAX_METADATA_BYTES}"):
                 await node.admin.set_metadata({"more": bytes(size)})
-        await node.admin.change_members(learn=[B])
+        with pytest.raises(OperationRefused, match="did not catch up"):
+            await node.admin.change_members(add=[B])
+        assert node.status().learners == (B,)
         assert len(node.admin.metadata) == 400
 
 

@@ -89,7 +89,7 @@ def test_a_leader_continues_if_the_successor_is_no_longer_a_voter() -> None:
 def removed_leader(connected: str) -> Member:
     """Return a leader that has committed its own removal."""
     member = leader(connected)
-    change(member, promote="d", remove="a")
+    change(member, add="d", remove="a")
     for peer in "bdbc":
         member.accept(peer)
     return member

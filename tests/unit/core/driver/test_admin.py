@@ -6,7 +6,7 @@ from tests.unit.core.rig import Rig
 from wraft.core._wire.messages import MembersChange
 from wraft.core.errors import Stopped
 
-CHANGE = MembersChange(learn=("d",))
+CHANGE = MembersChange(add=("d",))
 
 
 def test_a_stopped_member_refuses_operations() -> None:

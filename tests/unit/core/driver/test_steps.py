@@ -146,7 +146,7 @@ def test_a_new_leader_gets_all_pending_requests() -> None:
     rig = Rig("abc").follow()
     answers = rig.submit()
     rig.driver.read(9.0, answers.append)
-    rig.driver.change_members(MembersChange(learn=("d",)), 0, 9.0, answers.append)
+    rig.driver.change_members(MembersChange(add=("d",)), 0, 9.0, answers.append)
     rig.sent.clear()
     rig.deliver("c", append(2, 1, 1))
     assert {type(message) for message in rig.to("c")} == {

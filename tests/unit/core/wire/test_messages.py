@@ -37,7 +37,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     ),
     (
         ForwardedChange("me.1", 2, MembersChange(("d",), remove=("c",)), "you.7"),
-        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, None, [], ""], "you.7", 0],
+        [13, "me.1", 2, [["d"], [], ["c"], None, None, [], ""], "you.7", 0],
     ),
     (
         OperationReply("me.1", 2, STALE, "too late", 9, "you.8"),

@@ -233,7 +233,7 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
     m = raft_messages
     term, last, commit = raft.term, raft.log.last_index, raft.commit_index
     last_term, epoch = raft.log.last_term, raft.amnesia.memory_epoch
-    change = m.MembersChange(promote=(raft.node_id,), target_size=3)
+    change = m.MembersChange(add=(raft.node_id,), target_size=3)
     return [
         m.RequestVote(term, last, last_term, pre=False, transfer=True),
         m.VoteReply(term, granted=False, pre=False),
@@ -282,8 +282,8 @@ def requests_of(cluster: Cluster) -> list[Any]:
     called = (
         requests.Propose(b'["put", "key", "value"]', 1.0),
         requests.GetState(1.0),
-        requests.ChangeMembers(1.0, learn=(STRANGER,) * 2, target_size=3),
-        requests.ChangeMembers(1.0, promote=(MEMBERS[0],), target_size=3),
+        requests.ChangeMembers(1.0, demote=(STRANGER,) * 2, target_size=3),
+        requests.ChangeMembers(1.0, add=(MEMBERS[0],), target_size=3),
         requests.Transfer(1.0, "nobody"),
         requests.Keep(1.0),
     )

@@ -75,9 +75,7 @@ class Admin:
         add: Collection[NodeId] = (),
         remove: Collection[NodeId] = (),
         replace: Mapping[NodeId, NodeId] | None = None,
-        promote: Collection[NodeId] = (),
         demote: Collection[NodeId] = (),
-        learn: Collection[NodeId] = (),
         target_size: int | None = None,
         expected_index: Index | None = None,
         by: str = "",
@@ -93,13 +91,11 @@ class Admin:
         ``target_size``, although a voter that stays unreachable is still replaced. A leader that is
         removed or demoted first transfers leadership. A removed member stops with ``Removed``.
 
-        :param add: nodes to make voters; they need not be members yet
+        :param add: learners or new nodes to make voters
         :param remove: members to remove; their ids can never be reused. This may include a
             non-voting keeper, which then deletes its copy
         :param replace: maps voters to remove to their replacements
-        :param promote: learners that become voters
-        :param demote: voters that become learners
-        :param learn: nodes to make learners, which receive the log but do not vote
+        :param demote: members to make learners, which receive the log but do not vote
         :param target_size: the number of voters to grow to automatically; 0 uses ``Config``
         :param expected_index: reject the change unless ``Status.configuration.index`` still has
             this value. Either way, it is rejected if this member has missed an earlier change
@@ -117,9 +113,7 @@ class Admin:
             ("add", add),
             ("remove", remove),
             ("replace", [*replaced, *replaced.values()]),
-            ("promote", promote),
             ("demote", demote),
-            ("learn", learn),
         ):
             check_names(name, members)
         for name, number in (("target_size", target_size), ("expected_index", expected_index)):
@@ -127,9 +121,7 @@ class Admin:
                 check_number(name, number, whole=True, may_be_zero=True)
         change = MembersChange(
             (*add, *replaced.values()),
-            tuple(promote),
             tuple(demote),
-            tuple(learn),
             (*remove, *replaced),
             target_size,
             by=requester(by),

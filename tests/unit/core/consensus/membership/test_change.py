@@ -12,7 +12,7 @@ from wraft.core._consensus.membership.changes import apply_change, why_impossibl
 from wraft.core._wire.messages import MembersChange
 
 of = Configuration.of
-KINDS = ("add", "promote", "demote", "learn", "remove")
+KINDS = ("add", "demote", "remove")
 
 
 def change(*, target_size: int | None = None, **named: str) -> MembersChange:
@@ -24,9 +24,8 @@ def change(*, target_size: int | None = None, **named: str) -> MembersChange:
     "before,request_,after",
     [
         (of("abc"), {"add": "de"}, of("abcde")),
-        (of("abc", "d"), {"promote": "d"}, of("abcd")),
-        (of("abc"), {"learn": "d"}, of("abc", "d")),
-        (of("abc"), {"learn": "c"}, of("abc")),
+        (of("abc", "d"), {"add": "d"}, of("abcd")),
+        (of("abc", "d"), {"demote": "d"}, of("abc", "d")),
         (of("abc"), {"add": "d", "remove": "c"}, replace(of("abd"), tombstones=("c",))),
         (of("abc", "d"), {"remove": "d"}, replace(of("abc"), tombstones=("d",))),
         (of("abc"), {"demote": "c"}, replace(of("ab", "c"), target_size=2)),
@@ -44,8 +43,8 @@ def test_apply_change(before: Configuration, request_: Any, after: Configuration
 def test_the_roles_that_clients_choose_are_remembered_until_they_set_a_target_size() -> None:
     configuration = of("abc", "d")
     for request_, chosen in (
-        ({"promote": "d", "demote": "c"}, "cd"),
-        ({"learn": "e"}, "cde"),
+        ({"add": "d", "demote": "c"}, "cd"),
+        ({"add": "e"}, "cde"),
         ({"add": "c", "remove": "d"}, "ec"),
         ({"target_size": 3}, ""),
     ):
@@ -55,9 +54,9 @@ def test_the_roles_that_clients_choose_are_remembered_until_they_set_a_target_si
 
 def test_only_the_newest_choices_are_kept() -> None:
     many = tuple(f"m{number:03}" for number in range(MAX_CHOSEN))
-    configuration = apply_change(of("abc"), MembersChange(learn=many), "")
+    configuration = apply_change(of("abc"), MembersChange(demote=many), "")
     assert configuration.chosen == many
-    configuration = apply_change(configuration, change(learn="x"), "")
+    configuration = apply_change(configuration, change(demote="x"), "")
     assert configuration.chosen == (*many[1:], "x")
 
 
@@ -86,7 +85,7 @@ def test_a_change_can_be_finished_after_any_of_its_steps(
         ({"target_size": -1}, "the target size must not be negative: -1"),
         ({"add": "de", "demote": "be"}, "e: named more than once"),
         ({"add": "x"}, "x: removed members cannot return; start again with empty storage"),
-        ({"promote": "de", "demote": "f"}, "d, e, f: not a member of this cluster"),
+        ({"remove": "de", "demote": "f"}, "d, e, f: not a member of this cluster"),
         ({"remove": "abc"}, "a cluster needs at least one voter"),
         ({"demote": "ac", "remove": "b"}, "a cluster needs at least one voter"),
         ({"remove": "x"}, ""),  # It is already removed.

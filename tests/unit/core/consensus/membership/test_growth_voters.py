@@ -85,7 +85,7 @@ def test_windows_can_be_closed_one_after_the_other() -> None:
 
 def test_a_window_that_a_client_has_made_a_voter_may_return() -> None:
     member = windows(of("abc", "de"))
-    change(member, promote="d", demote="c")
+    change(member, add="d", demote="c")
     assert run(member, 1.0, "bcde") == of("abd", "ce")
     connect(member, "bce")
     assert run(member, 4.8, "bce") == of("abd", "ce")
@@ -159,7 +159,7 @@ def test_windows_vote_beside_a_process_if_a_client_chooses_so() -> None:
     member = single_voter("bc", AS_PROCESS)
     member.step(HeaderReceived("b", WINDOW), HeaderReceived("c", WINDOW))
     run(member, 1.0, "bc")
-    change(member, promote="b")
+    change(member, add="b")
     assert run(member, 20.0, "bc") == of("abc")
     change(member, target_size=0, name="me.2", after="me.1")
     assert run(member, 1.0, "bc") == of("a", "bc")
@@ -193,7 +193,7 @@ def test_a_voter_gives_its_place_only_while_no_voter_recovers() -> None:
 def test_the_leader_keeps_the_roles_that_a_client_has_chosen() -> None:
     member = windows(of("abc", "x"))
     member.step(HeaderReceived("x", PROCESS))
-    change(member, learn="x")
+    change(member, demote="x")
     assert run(member, 20.0, "bcx") == of("abc", "x")
     change(member, target_size=0, name="me.2", after="me.1")
     assert run(member, 1.0, "bcx") == of("x", "abc")

@@ -29,7 +29,7 @@ from wraft.core._wire.messages import (
 def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
     """Thesis, 4.2.1: it may never have the whole log."""
     member = settled(of("abc", "d"))
-    change(member, promote="d", add="e")
+    change(member, add="de")
     member.settle()
     for _ in range(4):
         previous = member.raft.log.last_index
@@ -48,7 +48,7 @@ def test_a_learner_that_needs_longer_than_an_election_timeout_does_not_keep_up()
         member.step(Proposed(1, b"x"), after=HEARTBEAT)
         for peer, match_index in (("b", None), ("c", None), ("d", behind)):
             member.accept(peer, match_index)
-    assert appended(change(member, promote="d")) == []
+    assert appended(change(member, add="d")) == []
     member.accept("d")
     assert appended(member.step(after=HEARTBEAT)) == [of("abcd", "", "abc")]
 
@@ -77,7 +77,7 @@ def test_a_recovering_member_does_not_count_in_that_majority() -> None:
 
 def test_there_is_one_change_at_a_time() -> None:
     member = settled()
-    change(member, promote="d", name="you.1")
+    change(member, add="d", name="you.1")
     for _ in range(2):
         out = change(member, remove="c", after="you.1")
         assert reply(out).status == TRY_AGAIN
@@ -101,11 +101,11 @@ def test_a_change_waits_for_a_committed_entry_of_the_term_and_for_a_transfer() -
 
 def test_a_repeated_request_gets_a_reply_but_changes_nothing() -> None:
     member = settled()
-    change(member, learn="e")
-    assert change(member, learn="e", attempt=2, by="b").replies == ()
+    change(member, demote="d")
+    assert change(member, demote="d", attempt=2, by="b").replies == ()
     expected = OperationReply("me.1", 2, DONE, "", 4, "me.1")
     assert sent(member.accept("b"), OperationReply) == [expected]
-    assert reply(change(member, learn="e", attempt=3)).status == DONE
+    assert reply(change(member, demote="d", attempt=3)).status == DONE
     assert member.raft.log.last_index == 4
 
 
@@ -116,7 +116,7 @@ def test_the_next_leader_finishes_a_change_when_it_is_requested_again() -> None:
 
 def test_a_client_must_know_the_last_change() -> None:
     member = settled()
-    change(member, learn="e", name="you.1")
+    change(member, demote="d", name="you.1")
     member.settle()
     refused = reply(change(member, remove="c"))
     assert (refused.status, refused.change) == (STALE, "you.1")
@@ -126,9 +126,9 @@ def test_a_client_must_know_the_last_change() -> None:
 
 def test_a_delayed_request_does_not_undo_a_later_change() -> None:
     member = settled()
-    change(member, learn="e")
+    change(member, demote="d")
     member.settle()
-    change(member, remove="e", name="you.1", after="me.1")
+    change(member, remove="d", name="you.1", after="me.1")
     member.settle()
-    refused = reply(change(member, learn="e"))
+    refused = reply(change(member, demote="d"))
     assert (refused.status, refused.change) == (STALE, "me.1"), "it was made before"

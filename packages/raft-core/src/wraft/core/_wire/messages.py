@@ -312,9 +312,7 @@ class MembersChange(Struct, frozen=True, array_like=True):
     """
 
     add: tuple[NodeId, ...] = ()
-    promote: tuple[NodeId, ...] = ()
     demote: tuple[NodeId, ...] = ()
-    learn: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
     target_size: Count | None = None
     keepers: tuple[NodeId, ...] | None = None

@@ -276,9 +276,7 @@ class ChangeMembers(Request[int], frozen=True):
     add: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
     replace: dict[NodeId, NodeId] = {}
-    promote: tuple[NodeId, ...] = ()
     demote: tuple[NodeId, ...] = ()
-    learn: tuple[NodeId, ...] = ()
     target_size: Count | None = None
 
     async def run(self, member: AnyMember, caller: Caller) -> int:

@@ -300,9 +300,9 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
         # All other keepers are removed permanently, so that they can delete their copies.
         tombstones = configuration.tombstones_with(configuration.members - target.members)
         return replace(target, tombstones=tombstones, chosen=(), change=name)
-    voters = {*configuration.voters, *change.add, *change.promote}
+    voters = {*configuration.voters, *change.add}
     voters.difference_update(change.demote, change.remove)
-    learners = {*configuration.learners, *change.learn, *change.demote} - set(change.remove)
+    learners = {*configuration.learners, *change.demote} - set(change.remove)
     tombstones = configuration.tombstones_with(change.remove)
     target_size = configuration.target_size
     if change.target_size is not None:
@@ -323,7 +323,7 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
 
 def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
     """Return the members whose roles clients have chosen since the target size was last set."""
-    named = {*change.add, *change.promote, *change.demote, *change.learn}
+    named = {*change.add, *change.demote}
     earlier = configuration.chosen if change.target_size is None else ()
     kept = [member for member in earlier if member not in named.union(change.remove)]
     surplus = len(kept) + len(named) - MAX_CHOSEN
@@ -335,12 +335,12 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
 
     A change that has already been made is possible: the client may have retried its request.
     """
-    named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
+    named = Counter([*change.add, *change.demote, *change.remove])
     if not named and change.target_size is None and not change.metadata and change.keepers is None:
         return "the change is empty"
     if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
         return "keepers are changed as a set, separately from members: use set_keepers"
-    if configuration.keepers and (change.add or change.promote):
+    if configuration.keepers and change.add:
         return "only keepers vote in this cluster, so a member cannot become a voter"
     if change.target_size is not None and change.target_size < 0:
         return f"the target size must not be negative: {change.target_size}"
@@ -356,7 +356,7 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
             "this copy was removed from the cluster; try again when its keeper has deleted it",
         ),
         (
-            {*change.promote, *change.demote, *change.remove} - known,
+            {*change.demote, *change.remove} - known,
             "not a member of this cluster",
         ),
     ):
