@@ -113,9 +113,7 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
             release=machine.release,
             metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
         )
-        await storage.load()
-        await append_and_wait(storage, first_record(node_id))
-        await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
+        await begin_with_snapshot(storage, node_id, first, machine.snapshot())
     finally:
         await storage.close()
 
@@ -125,7 +123,8 @@ async def begin_with_snapshot(
 ) -> None:
     """Write a journal that starts with this snapshot, or finish a partial one. See ``Admin``.
 
-    A journal that a member has already used is left unchanged, because it may contain a vote.
+    The snapshot replaces the first entry, so that no member can catch up without it. A journal that
+    a member has already used is left unchanged, because it may contain a vote.
     """
     try:
         restored = restore(await storage.load(), node_id)
@@ -134,34 +133,24 @@ async def begin_with_snapshot(
         drop_torn_record(storage, restored)
         if not restored.sequence:
             await append_and_wait(storage, first_record(node_id))
-        sequence = max(restored.sequence, 1)
-        await _write_first_snapshot(storage, node_id, first, data, sequence=sequence)
+        sequence, incarnation = max(restored.sequence, 1), Incarnation(configuration_index=1)
+        record = synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation)
+        await append_and_wait(storage, record)
+        checkpoint = Checkpoint(
+            id=0,
+            term=BOOTSTRAP_TERM,
+            voted_for=None,
+            snapshot=Snapshot(1, BOOTSTRAP_TERM, 1, first, data),
+            base_index=1,
+            base_term=BOOTSTRAP_TERM,
+            entries=(),
+            commit_index=1,
+            incarnation=incarnation,
+        )
+        record = checkpoint_record(sequence + 2, node_id, checkpoint)
+        await _wait_for(partial(storage.checkpoint, record))
     finally:
         await storage.close()
-
-
-async def _write_first_snapshot(
-    storage: Storage, node_id: NodeId, first: Configuration, data: bytes, *, sequence: int
-) -> None:
-    """The snapshot replaces the first entry, so that no member can catch up without it.
-
-    :param sequence: the sequence number of the journal's last record
-    """
-    incarnation = Incarnation(configuration_index=1)
-    await append_and_wait(storage, synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation))
-    checkpoint = Checkpoint(
-        id=0,
-        term=BOOTSTRAP_TERM,
-        voted_for=None,
-        snapshot=Snapshot(1, BOOTSTRAP_TERM, 1, first, data),
-        base_index=1,
-        base_term=BOOTSTRAP_TERM,
-        entries=(),
-        commit_index=1,
-        incarnation=incarnation,
-    )
-    record = checkpoint_record(sequence + 2, node_id, checkpoint)
-    await _wait_for(partial(storage.checkpoint, record))
 
 
 async def _write_first_records(
