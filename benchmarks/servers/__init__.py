@@ -1,5 +1,6 @@
 """Compares members in processes with PySyncObj and etcd: `python -m benchmarks.servers`.
 
-`__main__` chooses what is measured. `members` runs clusters of Python processes, `etcd` runs etcd
-with its client; to the others both are a `system`. Imports `benchmarks.cluster`.
+`__main__` chooses what is measured. `members` runs Python processes that make their own requests,
+`clients` runs `wraft run` and `etcd` runs etcd, both with clients. Each is a `system` to the
+others. Imports `benchmarks.cluster`.
 """

@@ -3,6 +3,8 @@
 Systems are compared only if they store data equally safely. Each round runs every load on each of
 them, one after the other, so that other work of the machine affects all. All processes run all the
 time; without a load they only send heartbeats.
+
+The defaults measure what the documentation publishes.
 """
 
 import argparse
@@ -20,10 +22,11 @@ from tempfile import TemporaryDirectory, mkdtemp
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from benchmarks.servers import clients, etcd, members
 from benchmarks.servers.closed_loop import PREFIX
-from benchmarks.servers.report import ELECTION, Machine, Report, Rounds, table
+from benchmarks.servers.report import CLIENT, ELECTION, Machine, Report, Rounds, table
 from benchmarks.servers.system import System, measure, replace_leader
 from benchmarks.servers.wire import Load, LoadResult
 from tools.harness.options import number, whole_number
@@ -31,13 +34,18 @@ from tools.harness.repository import ROOT
 
 MEMORY, JOURNAL, DISK = "memory", "journal", "disk"
 DURABILITIES: Final = (MEMORY, JOURNAL, DISK)
+SEPARATE: Final = "16 separate clients"
+WARM_UP: Final = 0.3
+"""Seconds for which each load runs before the first round."""
 LOADS: Final = {
-    "1 write": (1, False),
-    "256 writes": (256, False),
-    "1 read": (1, True),
-    "256 reads": (256, True),
+    "1 write": Load(1, WARM_UP),
+    "256 writes": Load(256, WARM_UP),
+    SEPARATE: Load(16, WARM_UP, clients=16),
+    "1 read": Load(1, WARM_UP, reads=True),
+    "256 reads": Load(256, WARM_UP, reads=True),
 }
-KEYS: Final = (1_000, 500_000)
+PUBLISHED_LOADS: Final = ("1 write", "256 writes", SEPARATE, "256 reads")
+KEYS: Final = (500_000,)
 
 RAM_DISK: Final = Path("/dev/shm")  # noqa: S108  each run makes a folder of its own
 """Here a flush costs nothing: so journals are compared with one that is never flushed."""
@@ -55,23 +63,30 @@ class Plan(msgspec.Struct, frozen=True):
     keys: tuple[int, ...] = ()
     """The sizes of the states that are compared with etcd's."""
     clients: bool = False
-    """Whether to compare the clients of `wraft run` processes."""
+    """Whether to compare a custom State and its watches with `Coordination`."""
+
+    def load(self, name: str) -> Load:
+        """Return one of `LOADS`, with the length of a round."""
+        return replace(LOADS[name], seconds=self.seconds)
+
+
+def _new_folder(data: Path) -> Path:
+    return Path(mkdtemp(dir=data))
 
 
 def systems(durability: str, data: Path) -> list[AbstractAsyncContextManager[System]]:
     """Return the systems that can store data like this, ours first."""
-
-    def folder() -> Path:
-        return Path(mkdtemp(dir=data))
-
     if durability == DISK:
+        with_tls = (False, True) if etcd.is_installed() else ()
         return [
-            members.wraft(folder()),
-            members.wraft_over_aiortc(folder()),
-            members.wraft_with_client(folder()),
-            *([etcd.etcd(folder())] if etcd.is_installed() else []),
+            members.wraft(_new_folder(data)),
+            members.wraft_over_aiortc(_new_folder(data)),
+            clients.servers(CLIENT, _new_folder(data)),
+            *(etcd.etcd(_new_folder(data), tls=tls) for tls in with_tls),
         ]
-    ours, plain, encrypted = (folder() if durability == JOURNAL else None for _ in range(3))
+    ours, plain, encrypted = (
+        _new_folder(data) if durability == JOURNAL else None for _ in range(3)
+    )
     return [
         members.wraft(ours),
         members.pysyncobj(plain),
@@ -114,9 +129,10 @@ async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> N
         started = [await stack.enter_async_context(each) for each in systems(durability, data)]
         for round_ in range(plan.rounds + 1):
             for load in plan.loads:
-                outstanding, reads = LOADS[load]
                 for system in started:
-                    result = await measure(system, Load(outstanding, plan.seconds, reads))
+                    if load == SEPARATE and isinstance(system, members.Members):
+                        continue  # It has no clients.
+                    result = await measure(system, plan.load(load) if round_ else LOADS[load])
                     if round_:  # the first one warms up
                         rounds.add(f"{load}, {durability}", system.name, *result)
 
@@ -124,25 +140,24 @@ async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> N
 async def _compare_clients(plan: Plan, data: Path, rounds: Rounds) -> None:
     """Compare a custom State with `Coordination`, and its writes with and without watches."""
     async with (
-        clients.servers(clients.COORDINATION, data / "keys") as coordination,
-        clients.servers(clients.CUSTOM, data / "custom") as custom,
+        clients.servers(CLIENT, _new_folder(data)) as coordination,
+        clients.servers(clients.CUSTOM, _new_folder(data)) as custom,
     ):
         watched = [custom.named(clients.IDLE), custom.named(clients.CHANGING)]
         for system in coordination, custom:  # Warms up, and stores the keys that are read.
             await measure(system, Load(1000, plan.seconds))
         for _ in range(plan.rounds):
-            for load in plan.loads:
-                outstanding, reads = LOADS[load]
-                for system in [coordination, custom, *([] if reads else watched)]:
-                    result = await measure(system, Load(outstanding, plan.seconds, reads))
+            for load in (name for name in plan.loads if name != SEPARATE):
+                for system in [coordination, custom, *([] if LOADS[load].reads else watched)]:
+                    result = await measure(system, plan.load(load))
                     rounds.add(f"{load}, wraft run", system.name, *result)
 
 
 async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) -> None:
     """Measure with so many keys in the state. Our longest pause is that of a snapshot."""
     async with AsyncExitStack() as stack:
-        ours = await stack.enter_async_context(members.wraft_with_client(data))
-        started: list[members.ServingMembers | etcd.Etcd] = [ours]
+        ours = await stack.enter_async_context(clients.servers(CLIENT, _new_folder(data)))
+        started: list[clients.Servers | etcd.Etcd] = [ours]
         if etcd.is_installed():
             started.append(await stack.enter_async_context(etcd.etcd(data)))
         for system in started:
@@ -156,28 +171,25 @@ async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) ->
 
         for _ in range(plan.rounds):
             await run_round("10 by prefix", Load(1, plan.seconds, reads=True, prefix=PREFIX))
-            await run_round("1 write", Load(1, plan.seconds))
+            await run_round("1 write", plan.load("1 write"))
+            await run_round("256 reads", plan.load("256 reads"))
         before = await ours.snapshots()
         for done in count():
             if done >= plan.rounds and all(map(gt, await ours.snapshots(), before)):
                 break
-            await run_round("256 writes", Load(256, plan.seconds))
+            await run_round("256 writes", plan.load("256 writes"))
 
 
 async def _elect(data: Path, rounds: Rounds) -> None:
     """Measure how long each system needs for a new leader, with its default settings."""
-    for name in ("ours", "etcd"):
-        folder = data / name
-        folder.mkdir()
-        if name == "ours":
-            cluster: AbstractAsyncContextManager[System] = members.wraft(folder, patient=False)
-        elif etcd.is_installed():
-            cluster = etcd.etcd(folder, patient=False)
-        else:
-            continue
+    clusters: list[AbstractAsyncContextManager[System]] = [
+        clients.servers(CLIENT, _new_folder(data), patient=False),
+        *([etcd.etcd(_new_folder(data), patient=False)] if etcd.is_installed() else []),
+    ]
+    for cluster in clusters:
         async with cluster as system:
             seconds = await replace_leader(system)
-        rounds.add(ELECTION, name, LoadResult(1, seconds, seconds, seconds), 0.0)
+        rounds.add(ELECTION, system.name, LoadResult(1, seconds, seconds, seconds), 0.0)
 
 
 async def main(arguments: Sequence[str]) -> None:
@@ -186,14 +198,13 @@ async def main(arguments: Sequence[str]) -> None:
     add = parser.add_argument
     add("--rounds", type=whole_number(1), default=5, help="rounds of all measurements")
     add("--seconds", type=number(0.01), default=1.0, help="length of each measurement")
-    add("--durability", nargs="*", choices=DURABILITIES, default=DURABILITIES)
-    add("--loads", nargs="+", choices=tuple(LOADS), default=tuple(LOADS))
+    add("--durability", nargs="*", choices=DURABILITIES, default=(MEMORY, DISK))
+    add("--loads", nargs="+", choices=tuple(LOADS), default=PUBLISHED_LOADS)
     add("--keys", nargs="*", type=whole_number(1), default=KEYS, help="sizes of the state")
-    add("--elections", type=whole_number(0), default=5, help="how often to kill a leader")
+    add("--elections", type=whole_number(0), default=3, help="how often to kill a leader")
     add(
         "--clients",
-        action=argparse.BooleanOptionalAction,
-        default=True,
+        action="store_true",
         help="compare a custom State and its watches with coordination, in `wraft run` processes",
     )
     add("--data", type=Path, default=ROOT / "build", help="folder for journals, on a real disk")

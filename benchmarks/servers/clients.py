@@ -9,8 +9,9 @@ from pathlib import Path
 from typing import Any, Final
 
 from benchmarks.cluster import CONFIG
-from benchmarks.servers.closed_loop import item, run_tasks
+from benchmarks.servers.closed_loop import Request, item, run_tasks, stored_items
 from benchmarks.servers.custom_state import Store
+from benchmarks.servers.report import CLIENT
 from benchmarks.servers.system import (
     TIMEOUT,
     MemberFailed,
@@ -20,8 +21,8 @@ from benchmarks.servers.system import (
 )
 from benchmarks.servers.wire import Failed, Load, LoadResult
 from tools.harness.repository import ROOT
-from wraft.coordination import Cluster, Coordination
-from wraft.core import Role
+from wraft.coordination import Cluster, Coordination, Put
+from wraft.core import Role, Status
 from wraft.node import Client
 from wraft.node._client.command_connection import CommandConnection
 from wraft.node._errors import RequestFailed
@@ -29,11 +30,13 @@ from wraft.node._member.requests import GetStatus, Init
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import Durability, new_key
 
-COORDINATION: Final = "coordination"
 CUSTOM: Final = "custom State"
 IDLE: Final = "100 idle watches"
 CHANGING: Final = "100 changing watches"
-BASELINES: Final = {CUSTOM: COORDINATION, IDLE: CUSTOM, CHANGING: CUSTOM}
+BASELINES: Final = {CUSTOM: CLIENT, IDLE: CUSTOM, CHANGING: CUSTOM}
+
+QUOTA: Final = "1GiB"
+"""The largest one: 500,000 keys are a little more than the default."""
 
 # The arguments differ, because a member runs equal queries only once.
 _WATCHED: Final[dict[str, Sequence[Any]]] = {
@@ -46,42 +49,67 @@ class Servers:
     """A `System` whose name says what its client does. Several can share their processes."""
 
     def __init__(
-        self, name: str, members: dict[Path, Process], addresses: Sequence[str], token: str
+        self,
+        name: str,
+        members: dict[int, Process],
+        data: Path,
+        addresses: Sequence[str],
+        token: str,
     ) -> None:
         self.name = name
         self._members = members
+        self._data = data
         self._addresses = addresses
         self._token = token
 
     def named(self, name: str) -> "Servers":
         """Return the same cluster with another kind of client."""
-        return Servers(name, self._members, self._addresses, self._token)
+        return Servers(name, self._members, self._data, self._addresses, self._token)
+
+    async def _status(self, member: int) -> Status:
+        async with CommandConnection(LocalConnector(self._data / str(member))) as connection:
+            return (await connection.call(GetStatus())).status
 
     async def leader(self) -> int | None:
         """Return the member that leads."""
-        for position, directory in enumerate(self._members):
-            async with CommandConnection(LocalConnector(directory)) as member:
-                if (await member.call(GetStatus())).status.role is Role.LEADER:
-                    return position
+        for member in self._members:
+            if (await self._status(member)).role is Role.LEADER:
+                return member
         return None
+
+    async def snapshots(self) -> list[int]:
+        """Return the last entry in the snapshot of each member."""
+        return [(await self._status(member)).log.snapshot_index for member in self._members]
 
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""
         return sum(map(processor_time_of, self._members.values()))
 
     def kill(self, member: int) -> None:
-        """Kill a process."""
-        [*self._members.values()][member].kill()
+        """Kill a process, and stop sending requests to it."""
+        self._members.pop(member).kill()
+
+    @asynccontextmanager
+    async def _connect(self, member: int) -> AsyncIterator[Cluster]:
+        address = self._addresses[member]
+        async with Client(Coordination, address, self._token, timeout=TIMEOUT) as client:
+            yield Cluster(client)
+
+    async def fill(self, numbers: range, leader: int) -> None:
+        """Put these keys of `stored_items`, in one transaction."""
+        async with self._connect(leader) as cluster:
+            await cluster.transaction(*(Put(*pair) for pair in stored_items(numbers)))
 
     async def run(self, load: Load, leader: int) -> LoadResult:
         """Send a load to the leader."""
         address = self._addresses[leader]
-        if self.name == COORDINATION:
-            async with Client(Coordination, address, self._token, timeout=TIMEOUT) as connection:
-                keys = Cluster(connection)
-                result = await run_tasks(
-                    load, lambda n: keys.get(item(n)[0]) if load.reads else keys.put(*item(n))
-                )
+        if self.name == CLIENT:
+            async with AsyncExitStack() as stack:
+                clients = [
+                    _request(load, await stack.enter_async_context(self._connect(leader)))
+                    for _ in range(load.clients)
+                ]
+                result = await run_tasks(load, *clients)
         else:
             async with (
                 Client(Store, address, self._token, timeout=TIMEOUT) as client,
@@ -127,23 +155,34 @@ class Servers:
                 task.cancel()
 
 
+def _request(load: Load, cluster: Cluster) -> Request:
+    if load.prefix:
+        return lambda _: cluster.entries(load.prefix)
+    if load.reads:
+        return lambda number: cluster.get(item(number)[0])
+    return lambda number: cluster.put(*item(number))
+
+
 @asynccontextmanager
-async def servers(name: str, data: Path) -> AsyncIterator[Servers]:
-    """Run three members in the new folder `data`. `name` is `COORDINATION` or `CUSTOM`."""
+async def servers(name: str, data: Path, *, patient: bool = True) -> AsyncIterator[Servers]:
+    """Run three members in the empty folder `data`. `name` is `CLIENT` or `CUSTOM`.
+
+    :param patient: start an election only after seconds, so that a busy machine causes none
+    """
     addresses, key_file = free_addresses(3), data / "key"
-    await asyncio.to_thread(data.mkdir)
     key_file.touch(0o600)
     key_file.write_text(new_key(Durability.DISK))
-    state = "coordination" if name == COORDINATION else f"{Store.__module__}:Store"
+    state = "coordination" if name == CLIENT else f"{Store.__module__}:Store"
     async with AsyncExitStack() as stack:
-        members: dict[Path, Process] = {}
+        members: dict[int, Process] = {}
         for position, address in enumerate(addresses):
             directory = data / str(position)
-            members[directory] = await stack.enter_async_context(
+            members[position] = await stack.enter_async_context(
                 _wraft(
                     *("run", "--data", directory, "--key-file", key_file, "--state", state),
                     *("--listen", address, "--join", ",".join(addresses), "--log-level", "error"),
-                    *("--election-timeout", str(CONFIG.election_timeout)),
+                    *("--quota", QUOTA),
+                    *(("--election-timeout", str(CONFIG.election_timeout)) if patient else ()),
                 )
             )
         first = data / "0"
@@ -157,9 +196,10 @@ async def servers(name: str, data: Path) -> AsyncIterator[Servers]:
 
         await wait_until(initialize)
         await _output("wait", "--data", first, "--timeout", str(TIMEOUT))
-        rights = "--write-all" if name == COORDINATION else "--propose"
-        token = await _output("token", "create", "--data", first, rights)
-        yield Servers(name, members, addresses, token)
+        # As in the tutorial, the token covers only some prefixes, so each key is checked.
+        rights = ("--write", "key", "--write", "old") if name == CLIENT else ("--propose",)
+        token = await _output("token", "create", "--data", first, *rights)
+        yield Servers(name, members, data, addresses, token)
 
 
 async def _output(*arguments: str | Path) -> str:

@@ -5,13 +5,14 @@ It costs less than a microsecond per request.
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from itertools import count
+from itertools import count, cycle, islice
 from time import perf_counter
 from typing import Final, TypeAlias
 
 from benchmarks.servers.wire import Failed, Load, LoadResult, summarize
 
 Done: TypeAlias = Callable[[Exception | None], None]
+Request: TypeAlias = Callable[[int], Awaitable[object]]
 
 PREFIX: Final = "old 000050"
 
@@ -26,12 +27,12 @@ def stored_items(numbers: range) -> list[tuple[str, str]]:
     return [(f"old {number:07}", f"{number:0100}") for number in numbers]
 
 
-async def run_tasks(load: Load, request: Callable[[int], Awaitable[object]]) -> LoadResult | Failed:
+async def run_tasks(load: Load, *clients: Request) -> LoadResult | Failed:
     """Make one measurement with a task for each outstanding request, as an application would."""
     numbers, started = count(), perf_counter()
     latencies: list[float] = []
 
-    async def repeat() -> None:
+    async def repeat(request: Request) -> None:
         now = perf_counter()
         while True:
             await request(next(numbers))
@@ -40,7 +41,7 @@ async def run_tasks(load: Load, request: Callable[[int], Awaitable[object]]) -> 
             if now >= started + load.seconds:
                 return
 
-    await asyncio.gather(*(repeat() for _ in range(load.outstanding)))
+    await asyncio.gather(*map(repeat, islice(cycle(clients), load.outstanding)))
     return summarize(latencies, perf_counter() - started)
 
 

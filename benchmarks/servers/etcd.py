@@ -8,13 +8,15 @@ than etcd itself.
 import asyncio
 import json
 import shutil
+import ssl
 import struct
 from asyncio.subprocess import DEVNULL, PIPE, Process
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager, closing
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
 from typing import Any, Final
+from urllib.parse import urlsplit
 
 import msgspec
 
@@ -31,6 +33,9 @@ from benchmarks.servers.wire import Load, LoadResult, summarize
 CONNECTIONS: Final = 4
 """Among how many connections many requests are divided. etcd is slower with one, and with more."""
 
+PLAIN: Final = "etcd"
+TLS: Final = "etcd, TLS"
+
 PATIENT: Final = ("--heartbeat-interval=500", "--election-timeout=5000")
 
 
@@ -40,13 +45,12 @@ def is_installed() -> bool:
 
 
 class Etcd:
-    """A `System` of etcd's processes. `addresses` are those for clients."""
+    """A `System` of etcd's processes. `urls` are those for clients."""
 
-    name = "etcd"
-
-    def __init__(self, processes: list[Process], addresses: tuple[str, ...], data: Path) -> None:
+    def __init__(self, name: str, processes: list[Process], urls: list[str], data: Path) -> None:
+        self.name = name
         self._processes = dict(enumerate(processes))
-        self._addresses = addresses
+        self._urls = urls
         self._data = data
 
     async def is_ready(self) -> bool:
@@ -60,7 +64,7 @@ class Etcd:
         if self._processes[member].returncode is not None:
             raise MemberFailed(f"etcd: member {member} has ended, see {self._data}")
         try:
-            reply = await asyncio.to_thread(_post, self._addresses[member], "maintenance/status")
+            reply = await asyncio.to_thread(_post, self._urls[member], "maintenance/status")
         except OSError:  # it does not listen yet
             reply = {}
         return {"leader": None, "header": {"member_id": "", "revision": "0"}} | reply
@@ -84,13 +88,13 @@ class Etcd:
         fields = (load.prefix, load.prefix + "~") if load.prefix else item(1)
         request.write_bytes(encode_request(*fields[: 1 if load.reads and not load.prefix else 2]))
         log.unlink(missing_ok=True)
-        clients = min(CONNECTIONS, load.outstanding)
+        clients = max(load.clients, min(CONNECTIONS, load.outstanding))
         before = await self._status(leader)
         client = await asyncio.create_subprocess_exec(
             *("h2load", f"--duration={load.seconds * 1000:.0f}ms", f"--clients={clients}"),
             *(f"--max-concurrent-streams={load.outstanding // clients}", f"--data={request}"),
             *("--header=content-type: application/grpc", "--header=te: trailers"),
-            *(f"--log-file={log}", f"http://{self._addresses[leader]}/etcdserverpb.KV/{call}"),
+            *(f"--log-file={log}", f"{self._urls[leader]}/etcdserverpb.KV/{call}"),
             stdout=PIPE,
         )
         output, _ = await client.communicate()
@@ -111,7 +115,7 @@ class Etcd:
             for key, value in stored_items(numbers)
         ]
         body = msgspec.json.encode({"success": puts})
-        reply = await asyncio.to_thread(_post, self._addresses[leader], "kv/txn", body)
+        reply = await asyncio.to_thread(_post, self._urls[leader], "kv/txn", body)
         if not reply.get("succeeded"):
             raise MemberFailed(f"etcd: {reply}")
 
@@ -142,33 +146,42 @@ def read_log(log: str) -> LoadResult | None:
     return result if isinstance(result, LoadResult) else None
 
 
-def _post(address: str, call: str, body: bytes = b"{}") -> Any:
-    with closing(HTTPConnection(address, timeout=TIMEOUT)) as connection:
+def _post(url: str, call: str, body: bytes = b"{}") -> Any:
+    scheme, address, *_ = urlsplit(url)
+    connection = HTTPConnection(address, timeout=TIMEOUT)
+    if scheme == "https":
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # It is self-signed.
+        connection = HTTPSConnection(address, timeout=TIMEOUT, context=context)
+    with closing(connection):
         connection.request("POST", f"/v3/{call}", body)
         return json.load(connection.getresponse())
 
 
 @asynccontextmanager
-async def etcd(data: Path, *, patient: bool = True) -> AsyncIterator[Etcd]:
-    """Run three members of etcd during the block. `data` is the folder for their data."""
-    addresses = free_addresses(6)
-    clients, peers = addresses[:3], addresses[3:]
-    cluster = ",".join(f"{number}=http://{peer}" for number, peer in enumerate(peers))
+async def etcd(data: Path, *, patient: bool = True, tls: bool = False) -> AsyncIterator[Etcd]:
+    """Run three members of etcd during the block. `data` is the folder for their data.
+
+    :param tls: encrypt the connections of both clients and peers
+    """
+    urls = [f"{'https' if tls else 'http'}://{address}" for address in free_addresses(6)]
+    clients, peers = urls[:3], urls[3:]
+    cluster = ",".join(f"{number}={peer}" for number, peer in enumerate(peers))
     async with AsyncExitStack() as stack:
         processes = []
         for number, (client, peer) in enumerate(zip(clients, peers, strict=True)):
             arguments = [
                 *(f"--name={number}", f"--data-dir={data / str(number)}"),
-                *(f"--listen-client-urls=http://{client}", f"--listen-peer-urls=http://{peer}"),
-                f"--advertise-client-urls=http://{client}",
-                f"--initial-advertise-peer-urls=http://{peer}",
+                *(f"--listen-client-urls={client}", f"--listen-peer-urls={peer}"),
+                *(f"--advertise-client-urls={client}", f"--initial-advertise-peer-urls={peer}"),
+                *(("--auto-tls", "--peer-auto-tls") if tls else ()),
                 f"--initial-cluster={cluster}",
                 *("--logger=zap", "--log-level=warn", f"--log-outputs={data / f'{number}.log'}"),
                 "--max-txn-ops=1000",
                 *(PATIENT if patient else ()),
             ]
             processes.append(await stack.enter_async_context(_process(arguments)))
-        system = Etcd(processes, clients, data)
+        system = Etcd(TLS if tls else PLAIN, processes, clients, data)
         await wait_until(system.is_ready)
         yield system
 

@@ -10,13 +10,10 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from benchmarks.servers import wire
-from benchmarks.servers.closed_loop import item, run_tasks, stored_items
-from benchmarks.servers.report import AIORTC, CLIENT, OURS
+from benchmarks.servers.report import AIORTC, OURS
 from benchmarks.servers.system import TIMEOUT, MemberFailed, free_addresses, wait_until
 from tools.harness.repository import ROOT
 from wraft import introducer
-from wraft.coordination import Cluster, Coordination, Put
-from wraft.node import Client
 from wraft.transport.common import Durability, new_key
 
 _WRAFT = "benchmarks.servers.wraft_member"
@@ -70,45 +67,9 @@ class Members:
             raise MemberFailed(f"{self.name}: {result} is no result")
         return result
 
-    async def snapshots(self) -> list[int]:
-        """Return the last entry in the snapshot of each member."""
-        return [status.snapshot_index for status in (await self._statuses()).values()]
-
     def kill(self, member: int) -> None:
         """Kill a process, and stop sending requests to it."""
         self._processes.pop(member).kill()
-
-
-class ServingMembers(Members):
-    """Members whose load comes from a `Client` in this process, connected to the leader."""
-
-    def __init__(self, processes: list[Process], addresses: tuple[str, ...]) -> None:
-        super().__init__(CLIENT, processes)
-        self._addresses = addresses
-
-    @asynccontextmanager
-    async def _connect(self, member: int) -> AsyncIterator[Cluster]:
-        token = (await self._statuses())[0].token
-        async with Client(Coordination, self._addresses[member], token, timeout=TIMEOUT) as client:
-            yield Cluster(client)
-
-    async def run(self, load: wire.Load, leader: int) -> wire.LoadResult:
-        """Send a load to the leader."""
-        async with self._connect(leader) as cluster:
-            if load.prefix:
-                result = await run_tasks(load, lambda _: cluster.entries(load.prefix))
-            elif load.reads:
-                result = await run_tasks(load, lambda number: cluster.get(item(number)[0]))
-            else:
-                result = await run_tasks(load, lambda number: cluster.put(*item(number)))
-        if isinstance(result, wire.Failed):
-            raise MemberFailed(f"{self.name}: {result.reason}")
-        return result
-
-    async def fill(self, numbers: range, leader: int) -> None:
-        """Put these keys of `stored_items`, in one transaction."""
-        async with self._connect(leader) as cluster:
-            await cluster.transaction(*(Put(*pair) for pair in stored_items(numbers)))
 
 
 @asynccontextmanager
@@ -141,9 +102,9 @@ def _setup(journal: Path | None) -> wire.Setup:
 
 
 @asynccontextmanager
-async def wraft(journal: Path | None, *, patient: bool = True) -> AsyncIterator[Members]:
+async def wraft(journal: Path | None) -> AsyncIterator[Members]:
     """Run three members of this project over TCP. `journal` is the folder for their journals."""
-    async with _cluster(OURS, _WRAFT, replace(_setup(journal), patient=patient)) as processes:
+    async with _cluster(OURS, _WRAFT, _setup(journal)) as processes:
         yield Members(OURS, processes)
 
 
@@ -154,14 +115,6 @@ async def wraft_over_aiortc(journal: Path) -> AsyncIterator[Members]:
         setup = replace(_setup(journal), introducer=f"ws://127.0.0.1:{server.port}/v1")
         async with _cluster(AIORTC, _WRAFT, setup) as processes:
             yield Members(AIORTC, processes)
-
-
-@asynccontextmanager
-async def wraft_with_client(journal: Path) -> AsyncIterator[ServingMembers]:
-    """Run three members with the `Coordination` State."""
-    setup = replace(_setup(journal), coordination=True)
-    async with _cluster(CLIENT, _WRAFT, setup) as processes:
-        yield ServingMembers(processes, setup.addresses)
 
 
 @asynccontextmanager

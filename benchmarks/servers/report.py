@@ -36,6 +36,8 @@ class Figure(Struct, frozen=True):
     """
     longest: float = 0.0
     """The longest time for one request, in all rounds."""
+    ratio_range: tuple[float, float] | None = None
+    """The lowest and the highest ratio of a round."""
 
 
 class Machine(Struct, frozen=True):
@@ -98,6 +100,7 @@ class Rounds:
             sum(result.unanswered for result, _ in results),
             median(ratios) if ratios else None,
             max(result.longest for result, _ in results),
+            (min(ratios), max(ratios)) if ratios else None,
         )
 
 
@@ -143,6 +146,8 @@ def _line(figure: Figure, before: float | None) -> str:
             f"{figure.longest * 1e3:8.0f}{figure.processor * 1e6:8.0f}"
         )
     ratio = f"{figure.ratio:7.2f}" if figure.ratio is not None else ""
+    if figure.ratio_range is not None:
+        ratio += " ({:.2f} to {:.2f})".format(*figure.ratio_range)
     if before is not None:
         ratio += f"{before:9.2f} before"
     if figure.unanswered:
@@ -151,11 +156,13 @@ def _line(figure: Figure, before: float | None) -> str:
 
 
 NOTES: Final = """\
-"ratio": our rate divided by this one, or this one's time by ours. etcd is compared with "ours,
-Client", which calls the `coordination` State from another process; all others call from inside the
-leader. "us CPU": processor time of all members per request. "max ms": the longest pause. "memory"
-stores nothing, "journal" is never flushed, and "disk" flushes each write on a majority. Ours
-encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends them through its log.
-With a number of keys, "256 writes" runs until each of our members has taken a snapshot.
-Under "wraft run", "ratio" is the row's rate divided by its baseline's: "coordination" for "custom
+"ratio": our rate divided by this one, or this one's time by ours, with its range over the rounds.
+etcd is compared with "ours, Client": three `wraft run` processes with the `coordination` State,
+called from another process with a token. All others call from inside the leader. Each of the
+separate clients has its own connection and one write in flight. "us CPU": processor time of all
+members per request. "max ms": the longest pause. "memory" stores nothing, "journal" is never
+flushed, and "disk" flushes each write on a majority. Ours encrypts all messages, etcd only with
+TLS. Reads are linearizable; PySyncObj sends them through its log. Loads use 1,000 keys. With
+another number, "256 writes" runs until each of our members has taken a snapshot.
+Under "wraft run", "ratio" is the row's rate divided by its baseline's: "ours, Client" for "custom
 State", and "custom State" for the watches. No write changes the result of an idle watch."""

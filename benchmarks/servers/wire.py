@@ -17,10 +17,6 @@ class Setup(Struct, frozen=True):
     session: str = ""
     journal: str = ""
     """The folder for its journal; "" keeps the data in memory."""
-    patient: bool = True
-    """Whether to start an election only after seconds, so that a busy machine causes none."""
-    coordination: bool = False
-    """Whether the State is `Coordination`, which serves clients."""
     introducer: str | None = None
     """With an introducer, members connect over WebRTC instead of TCP."""
 
@@ -38,6 +34,8 @@ class Load(Struct, frozen=True, tag=True):
     reads: bool = False
     prefix: str = ""
     """Read all keys that begin with this, instead of one."""
+    clients: int = 1
+    """Among how many clients, each with its own connection, the requests are divided."""
 
 
 class Stop(Struct, frozen=True, tag=True):
@@ -51,9 +49,6 @@ class Status(Struct, frozen=True, tag=True):
     """Its cluster is complete and has a leader."""
     leads: bool
     processor: float
-    snapshot_index: int = 0
-    token: str = ""
-    """For clients. Only the first member has it."""
 
 
 class LoadResult(Struct, frozen=True, tag=True):

@@ -9,18 +9,13 @@ from pathlib import Path
 from typing import Any
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from benchmarks.cluster import CONFIG, TIMEOUT
 from benchmarks.servers import wire
 from benchmarks.servers.closed_loop import item, run_tasks
-from wraft.coordination import Coordination
-from wraft.core import Config, Context, Node, Role, command
+from wraft.core import Context, Node, Role, command
 from wraft.core.memory import MemoryStorage
-from wraft.node import ALL_RIGHTS, Member
-
-QUOTA = 1024**3
-"""The largest one: 500,000 keys are a little more than the default."""
+from wraft.node import Member
 
 
 class Store(Struct):
@@ -37,18 +32,18 @@ class Store(Struct):
 def make_member(setup: wire.Setup) -> Member[Any]:
     """Make the member that the setup asks for."""
     return Member(
-        Coordination() if setup.coordination else Store(),
+        Store(),
         setup.session,
         listen=None if setup.introducer else setup.addresses[setup.position],
         join=() if setup.introducer else setup.addresses,
         introducer=setup.introducer,
         data_directory=Path(setup.journal, f"member-{setup.position}") if setup.journal else None,
         storage=None if setup.journal else MemoryStorage(),
-        config=replace(CONFIG if setup.patient else Config(), quota_bytes=QUOTA),
+        config=CONFIG,
     )
 
 
-def status(node: Node[Any], token: str) -> wire.Status:
+def status(node: Node[Any]) -> wire.Status:
     """Return the member's status."""
     found = node.status()
     ready = (
@@ -56,9 +51,7 @@ def status(node: Node[Any], token: str) -> wire.Status:
         and not found.configuration.outgoing
         and found.leader is not None
     )
-    return wire.Status(
-        ready, found.role is Role.LEADER, time.process_time(), found.log.snapshot_index, token
-    )
+    return wire.Status(ready, found.role is Role.LEADER, time.process_time())
 
 
 async def run_load(node: Node[Store], load: wire.Load) -> wire.LoadResult | wire.Failed:
@@ -73,15 +66,12 @@ async def run_load(node: Node[Store], load: wire.Load) -> wire.LoadResult | wire
 async def main(setup: wire.Setup) -> None:
     """Run the member and handle requests until the coordinator stops it."""
     async with make_member(setup) as member:
-        token = ""
         if setup.position == 0:
             await member.init()
-            if setup.coordination:
-                token = await member.tokens.create(ALL_RIGHTS)
         while True:
             match await asyncio.to_thread(wire.next_request):
                 case wire.GetStatus():
-                    wire.reply(status(member.node, token))
+                    wire.reply(status(member.node))
                 case wire.Load() as load:
                     wire.reply(await run_load(member.node, load))
                 case wire.Stop():
