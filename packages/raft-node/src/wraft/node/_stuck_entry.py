@@ -1,8 +1,9 @@
 """Identifies the entry that a member is stuck on, even if its process has hung or crashed.
 
 Such a process cannot answer requests, so the file `applying` in the data directory holds the index
-of the entry being applied, or 0. The file is memory-mapped: updating it needs no system call, other
-processes see the update immediately, and it survives a crash of the process.
+of the entry being applied, or 0, and a counter that grows between its commands, which can be many.
+The file is memory-mapped: updating it needs no system call, other processes see the update
+immediately, and it survives a crash of the process.
 """
 
 import logging
@@ -19,9 +20,9 @@ from typing import Final
 from wraft.node._data_directory import APPLYING
 
 STUCK_AFTER: Final = 1.0
-"""Seconds in `State.apply` after which an entry counts as stuck. It is only reported."""
+"""Seconds in one command after which its entry counts as stuck. It is only reported."""
 
-_INDEX: Final = struct.Struct("Q")
+_PROGRESS: Final = struct.Struct("QQ")
 
 _log = logging.getLogger("wraft.node")
 
@@ -43,22 +44,24 @@ def describe_unfinished(index: int) -> str:
 def unfinished_entry(directory: Path) -> int:
     """Return the index of the entry that this directory's member is stuck on, or 0.
 
-    Telling a stuck member from a busy one takes up to `STUCK_AFTER` seconds.
+    If the member is busy with an entry, this waits until it has finished that one.
     """
-    index, end = _read(directory), time.monotonic() + STUCK_AFTER
+    (index, count), end = _read(directory), time.monotonic() + STUCK_AFTER
     while index and time.monotonic() < end:
         time.sleep(0.02)
-        if _read(directory) != index:
+        before, (current, count) = count, _read(directory)
+        if current != index:
             return 0
+        if count != before:
+            end = time.monotonic() + STUCK_AFTER
     return index
 
 
-def _read(directory: Path) -> int:
+def _read(directory: Path) -> tuple[int, int]:
     try:
-        index: int = _INDEX.unpack((directory / APPLYING).read_bytes())[0]
+        return _PROGRESS.unpack((directory / APPLYING).read_bytes())
     except (OSError, struct.error):
-        return 0
-    return index
+        return 0, 0
 
 
 @contextmanager
@@ -67,13 +70,13 @@ def watch_applying(directory: Path) -> Iterator[memoryview | None]:
 
     :param directory: a data directory that this process has locked
     """
-    if index := _read(directory):
+    if index := _read(directory)[0]:
         _report(index, directory, "the previous process exited while applying entry %d: retrying")
     with ExitStack() as stack:
         try:
             with (directory / APPLYING).open("w+b", buffering=0) as file:
-                file.write(_INDEX.pack(0))
-                memory = stack.enter_context(mmap.mmap(file.fileno(), _INDEX.size))
+                file.write(_PROGRESS.pack(0, 0))
+                memory = stack.enter_context(mmap.mmap(file.fileno(), _PROGRESS.size))
         except OSError as error:  # A member on a full disk can still be read.
             _log.warning("%s cannot be written: %s", directory / APPLYING, error.strerror)
             applying = None
@@ -89,15 +92,15 @@ def watch_applying(directory: Path) -> Iterator[memoryview | None]:
 
 
 def _watch(applying: memoryview, directory: Path, stop: threading.Event) -> None:
-    before = reported = 0
+    before, reported = (0, 0), 0
     while not stop.wait(2 * STUCK_AFTER):
-        index = applying[0]
-        if index == before and index > reported:
+        index, count = applying
+        if (index, count) == before and index > reported:
             reported = index
             _report(
                 index, directory, "State.apply has not returned from entry %d for several seconds"
             )
-        before = index
+        before = index, count
 
 
 def _report(index: int, directory: Path, text: str) -> None:

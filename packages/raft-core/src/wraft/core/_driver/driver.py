@@ -823,6 +823,7 @@ class Driver:
             self.quota.check()
 
     def _keep_alive(self) -> None:
+        self.machine.applying[1] += 1
         now = self.clock()
         if now >= self.raft.now + self._config.heartbeat_interval and self.error is None:
             self._outbox.send_when_durable(busy.keep_alive(self.raft, now))
