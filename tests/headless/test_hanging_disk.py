@@ -10,7 +10,7 @@ from http.client import HTTPConnection
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import TIMEOUT, Cluster
+from tests.headless.processes import STEADY, TIMEOUT, Cluster
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
@@ -60,6 +60,29 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: C
     wait_until(lambda: broken.call("status").code == ExitCode.DONE)
     assert get(ports[broken], "/readyz") == (200, "ok\n")
     assert broken.run("get", "colour", "--local") == "red\n"
+
+
+def test_writes_continue_whichever_follower_has_a_hanging_disk(new_cluster: Cluster) -> None:
+    """The leader sends entries to only one follower at first, which may be the broken one."""
+    options = (*STEADY, "--storage-timeout", "60")
+    members = [new_cluster.member(name, *options, state=STATE) for name in "abc"]
+    for member in members:
+        member.program = ROOT
+        member.start_without_waiting()
+    members[0].init()
+    for member in members:
+        member.run("wait")
+    leader = new_cluster.leader()
+    term, followers = leader.status["term"], [one for one in members if one is not leader]
+
+    for broken, other in followers, reversed(followers):
+        (broken.directory / "hangs").touch()
+        for number in range(10):
+            leader.run("put", "count", str(number), "--timeout", "30")  # Before the disk fails.
+            assert other.run("get", "count") == f"{number}\n"
+        (broken.directory / "hangs").unlink()
+        assert broken.run("get", "count") == "9\n"
+    assert leader.status["term"] == term
 
 
 def test_a_snapshot_waits_for_the_disk_and_sigterm_does_not(new_cluster: Cluster) -> None:

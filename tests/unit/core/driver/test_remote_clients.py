@@ -8,8 +8,9 @@ from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Proposed
+from wraft.core._consensus.effects import PeersChanged, Proposed
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
+from wraft.core._driver.driver import _MAX_SHARED_BATCHES, _MAX_SHARED_BYTES
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import (
@@ -35,6 +36,7 @@ def test_a_follower_passes_on_the_answers_of_the_leader() -> None:
     rig = Rig("abc").follow()
     client = Client("client", rig)
     first, second = client.put("k"), client.put("l")
+    rig.wait(0)
     assert [type(message) for message in rig.to("b")] == [Forward, Forward]
     rig.deliver("b", ForwardReply(1, 0, (Answer(first.request, APPLIED, b"\xc0"),)))
     assert client.results == [DONE]
@@ -77,6 +79,7 @@ def test_a_client_may_leave_while_it_is_told_something() -> None:
     client.put("k", "l")
     client.put("m")
     other.put()
+    rig.wait(0)
     client.on_answers = lambda answers: client.leave()  # type: ignore[method-assign]
     rig.deliver("b", AppendEntries(rig.driver.raft.term + 1, 0, 0, 0, ()))
     assert [answer.status for answer in other.refusals] == [UNKNOWN]
@@ -130,6 +133,89 @@ def test_without_a_snapshot_an_expired_command_was_not_applied() -> None:
     assert client.again is not None
     rig.deliver("b", AppendEntries(1, 4, 1, 5, (entry(5, 1, client.again.data),)))
     assert client.results == [DONE]
+
+
+# --- Batches that arrive together -----------------------------------------------------------------
+
+
+def clients_of(rig: Rig, count: int) -> list[Client]:
+    return [Client(f"client {n}", rig, first=1000 * (n + 1)) for n in range(count)]
+
+
+def entries_sent(rig: Rig) -> list[list[bytes]]:
+    """Return the entries of each message to "b" since the last call."""
+    appends = [message for message in rig.to("b") if isinstance(message, AppendEntries)]
+    return [[one.data for one in message.entries] for message in appends if message.entries]
+
+
+def test_batches_that_arrive_together_share_a_message_and_a_write_in_their_order() -> None:
+    rig = Rig("abc").lead()
+    clients, writes = clients_of(rig, 16), len(rig.stored)
+    first, *others = (client.put(client.name).data for client in clients)
+    rig.wait(0)
+    assert entries_sent(rig) == [[first], others]
+    assert len(rig.stored) == writes + 2
+    rig.accept()
+    assert [client.results for client in clients] == [[DONE]] * 16
+
+
+def test_a_follower_forwards_batches_that_arrive_together_in_one_message() -> None:
+    rig = Rig("abc").follow()
+    first, *others = (client.put().request for client in clients_of(rig, 16))
+    rig.wait(0)
+    forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
+    assert [[one.request for one in each.proposals] for each in forwards] == [[first], others]
+
+
+def test_a_single_write_does_not_wait_although_other_clients_are_connected() -> None:
+    rig = Rig("abc").lead()
+    for client in clients_of(rig, 3):
+        batch = client.put()
+        assert entries_sent(rig) == [[batch.data]]
+        rig.accept()
+
+
+def test_a_waiting_batch_that_is_retried_on_a_new_connection_is_applied_once() -> None:
+    rig = Rig("abc").lead()
+    other, old = clients_of(rig, 2)
+    other.put()
+    batch = old.put("mine")
+    new = Client(old.name, rig)
+    new.proposals = old.proposals
+    rig.driver.propose_for(new, batch)
+    rig.wait(0)
+    rig.accept()
+    assert (old.results, rig.machine.sessions.command_count) == ([DONE], 2)
+
+
+def test_a_waiting_batch_is_refused_if_the_leader_steps_down() -> None:
+    """Its client then retries it at another member."""
+    rig = Rig("abc").lead()
+    other, client = clients_of(rig, 2)
+    rig.driver.put(PeersChanged(frozenset("bc")))
+    other.put()
+    batch = client.put()
+    assert rig.driver.step_down()
+    assert Answer(batch.request, NOT_LEADER) in client.refusals
+
+
+def test_a_flood_of_batches_leaves_room_for_other_clients_and_for_peers() -> None:
+    rig = Rig("abc").lead()
+    flooder, client = clients_of(rig, 2)
+    with lowered(MAX_PENDING=_MAX_SHARED_BATCHES + 1):
+        for _ in range(3 * _MAX_SHARED_BATCHES):
+            flooder.put()
+        client.put("mine")
+        rig.wait(0)
+        rig.accept()
+    assert (client.results, rig.driver.dropped.count) == ([DONE], 0)
+
+
+def test_a_large_batch_is_handled_during_the_call_that_its_token_is_charged_for() -> None:
+    rig = Rig("abc").lead()
+    other, client = clients_of(rig, 2)
+    batches = other.put(), client.put("k" * _MAX_SHARED_BYTES)
+    assert entries_sent(rig) == [[batch.data] for batch in batches]
 
 
 # --- What a member does with the batches of clients that are not members -------------------------

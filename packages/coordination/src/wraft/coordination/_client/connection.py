@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from itertools import chain
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
 from sortedcontainers import SortedDict
 
@@ -21,7 +21,6 @@ if TYPE_CHECKING:  # Clients should not have to import the Raft implementation.
 T = TypeVar("T")
 
 
-@runtime_checkable
 class MemberConnection(Protocol):
     """The primitives on which `Cluster` is built. `wraft.node.Client` implements them."""
 
@@ -56,7 +55,8 @@ class MemberConnection(Protocol):
 
 def connect(node: Node[Any] | MemberConnection) -> MemberConnection:
     """Wrap a node in a `NodeConnection`. An existing connection is returned unchanged."""
-    return node if isinstance(node, MemberConnection) else NodeConnection(node)
+    # `isinstance` with a Protocol is slow, and some programs create a `Cluster` for each call.
+    return cast("MemberConnection", node) if hasattr(node, "query") else NodeConnection(node)
 
 
 class NodeConnection:

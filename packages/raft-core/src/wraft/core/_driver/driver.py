@@ -114,6 +114,12 @@ In a single-member cluster, clients that propose again as soon as they get a res
 keep the pump running forever and starve the event loop.
 """
 
+_MAX_SHARED_BATCHES: Final = 64
+_MAX_SHARED_BYTES: Final = 4096
+"""How many batches of clients may wait to share a step, and the size of each. Beyond that, the step
+runs immediately, so a flood cannot fill the inbox, and counts towards its token's time limit.
+"""
+
 
 class Driver:
     """Runs the algorithm for one member. Treat ``raft`` and ``machine`` as read-only.
@@ -344,7 +350,11 @@ class Driver:
         if outcomes is None:
             self.clients.on_proposed(client, batch)
             self._inbox.append(batch)
-            self._pump()
+            fits = len(self._inbox) < _MAX_SHARED_BATCHES and len(batch.data) <= _MAX_SHARED_BYTES
+            if fits and self.clients.is_busy:
+                self._schedule_step(self.clock())
+            else:
+                self._pump()
         else:
             count = self.machine.sessions.command_count
             client.on_applied(batch.request, outcomes, batch.data, count)

@@ -51,6 +51,11 @@ class RemoteClients:
         self._batches: dict[RequestId, _Batch] = {}
         """Keyed by first request. Clients start at a random number, so the keys are unique."""
 
+    @property
+    def is_busy(self) -> bool:
+        """Whether several batches are in flight, so that more are likely to arrive together."""
+        return len(self._batches) > 1
+
     def add(self, name: str, client: RemoteClient) -> None:
         """Add a client. If it is already connected, its old connection gets no more messages."""
         if (old := self.connected.get(name)) is not None:

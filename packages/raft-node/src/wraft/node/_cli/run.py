@@ -159,6 +159,7 @@ def run(options: Options, **given: Any) -> ExitCode:
             target_size=given["target_size"],
             heartbeat_interval=given["election_timeout"] / 10,
             election_timeout=given["election_timeout"],
+            thrifty_delay=0.005,  # No longer than followers wait to learn of a commit anyway.
             storage_timeout=given["storage_timeout"],
             quota_bytes=given["quota"] or 0,
         ),
