@@ -33,6 +33,9 @@ from benchmarks.servers.wire import Load, LoadResult, summarize
 CONNECTIONS: Final = 4
 """Among how many connections many requests are divided. etcd is slower with one, and with more."""
 
+OVERRUN: Final = 10.0
+"""Seconds after which h2load is killed and run again: on a busy machine, it may miss its end."""
+
 PLAIN: Final = "etcd"
 TLS: Final = "etcd, TLS"
 
@@ -97,9 +100,13 @@ class Etcd:
             *(f"--log-file={log}", f"{self._urls[leader]}/etcdserverpb.KV/{call}"),
             stdout=PIPE,
         )
-        output, _ = await client.communicate()
+        try:
+            output, _ = await asyncio.wait_for(client.communicate(), load.seconds + OVERRUN)
+        except TimeoutError:
+            client.kill()
+            output, _ = await client.communicate()
         after = await self._status(leader)
-        result = read_log(log.read_text())
+        result = None if client.returncode else read_log(log.read_text())
         if result is None and load.seconds < 5:  # A busy machine may answer nothing in a moment.
             return await self.run(msgspec.structs.replace(load, seconds=2 * load.seconds), leader)
         written = int(after["header"]["revision"]) - int(before["header"]["revision"])
