@@ -132,8 +132,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "return sorted(differing) if len(shared) == len(self.parts) else []",
     ),
     Mutant(
-        "a member whose replay differs outvotes a healthy one",
-        "test_a_healthy_member_repairs_one_whose_replay_differs",
+        "members whose replay differs confirm each other's state",
+        "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
         "core/_driver/corruption.py",
         "if reply.digest and not reply.doubted:",
         "if reply.digest:",
