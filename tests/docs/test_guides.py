@@ -1,5 +1,6 @@
 """The commands of the guides work, with local paths and ports instead of the examples' own."""
 
+import asyncio
 import re
 import shlex
 import socket
@@ -10,7 +11,7 @@ from pathlib import Path
 import jwt
 import pytest
 
-from tests.deploy.test_coturn import configuration
+from tests.deploy.test_coturn import configuration, use_relays
 from tests.deploy.test_systemd import command_of
 from tests.docs.follow import Shell, blocks_of, shell
 from tests.docs.test_bot import run_block
@@ -131,7 +132,7 @@ def test_an_introducer_requires_tokens(reader: Reader, tmp_path: Path) -> None:
     reader.open("run_an_introducer")
     reader.run("openssl rand")
     reader.serve(f"{reader.find('--token-secret-file')} --port {reader.port}")
-    reader.open("connect_devices", {"wss://a.example.org": f"ws://localhost:{reader.port}"})
+    reader.open("run_an_introducer", {"wss://a.example.org": f"ws://localhost:{reader.port}"})
     secret = (tmp_path / "work/token_secret").read_text().strip()
     reader.shell(f"echo {sign('x' * 64)} > token")
     reader.run("wraft doctor", "; [ $? != 0 ]")
@@ -199,7 +200,7 @@ def test_a_keeper_with_postgresql(reader: Reader, postgresql: Postgresql) -> Non
 
 
 @needs_coturn
-def test_a_turn_server(reader: Reader, tmp_path: Path) -> None:
+def test_a_turn_server(reader: Reader, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     port, tls_port = free_ports(2)
     settings, certificate = configuration(tmp_path, port, tls_port)
     token_secret = "x" * 64
@@ -208,15 +209,16 @@ def test_a_turn_server(reader: Reader, tmp_path: Path) -> None:
         "turn.example.org": f"localhost:{port}",
         "THE-SECRET": "secret",
         "ANOTHER-SECRET": token_secret,
-        "wss://a.example.org": f"ws://localhost:{reader.port}",
     }
     reader.open("connect_devices", places)
-    reader.shell(f"set -a; SSL_CERT_FILE={certificate}; echo {sign(token_secret)} > token")
+    monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
+    reader.shell("set -a")
     for variable in ("OPTIONS", "TURN_SECRET", "TOKEN_SECRET"):
         reader.run(f"INTRODUCER_{variable}=")
     with run_coturn(tmp_path, settings):
         reader.serve(command_of("introducer", {"8765": str(reader.port)}))
-        assert reader.run("wraft doctor").count("relays packets") == 2
+        introducer = f"ws://localhost:{reader.port}/v1?token={sign(token_secret)}"
+        assert len(asyncio.run(use_relays(introducer))) == 2
 
 
 @pytest.mark.anyio

@@ -1,9 +1,8 @@
-"""`wraft doctor --introducer URL` names the first step that fails on the way to others."""
+"""`wraft doctor --introducer URL` names the first step that fails on the way to that server."""
 
 from __future__ import annotations
 
 import json
-import socket
 import ssl
 import threading
 from collections.abc import Iterator
@@ -13,17 +12,16 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.coturn import needs_coturn, turn_server
 from tests.headless.processes import wraft
 from tools.harness.certificates import CertificateFiles, self_signed
-from tools.harness.introducer import IntroducerProcess, turn_secret_options
+from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
 from tools.harness.ports import free_ports
 
 pytestmark = pytest.mark.nightly
 
 HOST = "introducer.localhost"
-STEPS = ["name", "port", "upgrade", "room", "data channel", "reach"]
+STEPS = ["name", "port", "upgrade", "room"]
 
 
 def examine(url: str) -> tuple[list[str], dict[str, str]]:
@@ -67,22 +65,12 @@ def web_server(directory: Path, files: CertificateFiles | None = None) -> Iterat
 def test_all_steps_work(introducer: IntroducerProcess) -> None:
     introducer.start()
     assert examine(introducer.url) == (STEPS, {})
+    assert "/check" in wraft("doctor", "--introducer", introducer.url).out.splitlines()[-1]
 
 
 def test_an_mqtt_broker(broker: Mosquitto) -> None:
-    steps = ["name", "port", "broker", "data channel", "reach"]
+    steps = ["name", "port", "broker"]
     assert examine(broker.url) == (steps, {})
-
-
-@needs_coturn
-def test_an_mqtt_broker_whose_address_names_a_turn_server(
-    broker: Mosquitto, tmp_path: Path
-) -> None:
-    with turn_server(tmp_path, user="me:secret") as url:
-        host = url.removeprefix("turn:")
-        assert examine(f"{broker.url}?turn=me:secret@{host}")[1] == {}
-        _, failed = examine(f"{broker.url}?turn=me:wrong@{host}")
-    assert failed == {"TURN": f"{url} refuses to relay: Unauthorized (401)."}
 
 
 @pytest.mark.usefixtures("broker")  # skips it without mosquitto
@@ -148,39 +136,3 @@ def test_a_port_without_tls(introducer: IntroducerProcess) -> None:
     introducer.start()
     _, failed = examine(introducer.url.replace("ws:", "wss:"))
     assert failed == {"certificate": f"Port {introducer.port} does not use TLS."}
-
-
-@needs_coturn
-def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
-    with turn_server(tmp_path, "secret") as url:
-        stun = url.replace("turn:", "stun:")
-        introducer.start(
-            "--turn-url", url, *turn_secret_options(tmp_path, "secret"), "--stun-url", stun
-        )
-        works, failed = examine(introducer.url)
-        assert (works, failed) == ([*STEPS[:4], "STUN", "TURN", *STEPS[4:]], {})
-
-
-@needs_coturn
-def test_a_turn_server_with_another_secret(introducer: IntroducerProcess, tmp_path: Path) -> None:
-    with turn_server(tmp_path, "secret") as url:
-        introducer.start("--turn-url", url, *turn_secret_options(tmp_path, "another"))
-        works, failed = examine(introducer.url)
-    assert "data channel" in works  # on one machine it needs no relay
-    assert failed == {"TURN": f"{url} refuses to relay: Unauthorized (401)."}
-
-
-def test_servers_that_do_not_respond(introducer: IntroducerProcess, tmp_path: Path) -> None:
-    with socket.socket(type=socket.SOCK_DGRAM) as silent:
-        silent.bind(("127.0.0.1", 0))
-        stun = f"stun:127.0.0.1:{silent.getsockname()[1]}"
-        turn = stun.replace("stun:", "turn:")
-        introducer.start(
-            "--stun-url", stun, "--turn-url", turn, *turn_secret_options(tmp_path, "secret")
-        )
-        works, failed = examine(introducer.url)
-    assert "data channel" in works
-    assert failed == {
-        "STUN": f"{stun} does not respond.",
-        "TURN": f"{turn} does not respond.",
-    }

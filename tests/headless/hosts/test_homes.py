@@ -148,9 +148,4 @@ async def test_diagnostics_say_same_network_only_unless_the_keeper_works(homes: 
         page = await homes.open("a", "check/")
         await page.wait_for_selector("[data-check]")
         assert expected in await page.get_by_test_id("answer").inner_text()
-        lines: list[str] = []
-        command = (*WRAFT, "doctor", "--introducer", f"ws://{homes.domain}/v1")
-        doctor = await homes.hosts.run("a", *command, on_line=lines.append)
-        assert await doctor.wait() == (keeper_host != homes.domain), lines
-        assert expected in "".join(lines).lower()
         await server.kill()

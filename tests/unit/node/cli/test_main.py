@@ -148,7 +148,7 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"doctor --data {KEY}",
         f"doctor --data data/{KEY}",
         f"doctor --introducer {KEY}",
-        f"doctor --keeper ws://127.0.0.1:9/keeper/v1?token={KEY}",
+        f"doctor --introducer ws://127.0.0.1:9/v1?token={KEY}",
         f"web dev {KEY}",
         f"web serve {KEY}",
         f"web build x --out x --introducer https://example.org/v1?token={KEY[:16]}",

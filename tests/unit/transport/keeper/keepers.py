@@ -15,8 +15,8 @@ from tools.harness.ports import free_ports
 from wraft.core import Node
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
-from wraft.transport.common import ConnectionSettings, Kind, new_key
-from wraft.transport.keeper import KeeperEvent
+from wraft.transport.common import ConnectionSettings, Kind, new_key, new_member_id
+from wraft.transport.keeper import KeeperEvent, KeeperInfo
 from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
@@ -113,6 +113,16 @@ class Visit:
 
     async def keep(self, **options: Any) -> None:
         await self.transport.keep(self.node.admin, **{"timeout": 60, **options})
+
+
+async def look_at(transport: NativeKeeperTransport) -> tuple[KeeperInfo, ...]:
+    """Return what each keeper tells a newcomer, which joins no cluster."""
+    await transport.start(new_member_id(), lambda _peer, _message: None, lambda _peers: None)
+    try:
+        await eventually(lambda: all(one.connected or one.error for one in transport.keepers))
+        return transport.keepers
+    finally:
+        await transport.stop()
 
 
 class Room:

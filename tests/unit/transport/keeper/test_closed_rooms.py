@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.test_keepers import Items
-from tests.unit.transport.keeper.keepers import Room, TappedKeeper
+from tests.unit.transport.keeper.keepers import Room, TappedKeeper, look_at
 from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer
 from wraft.keeper._copies import COPY_BYTES
@@ -33,7 +33,7 @@ async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room
         await ann.keep()
         while not all(stored_rows(keeper)):
             await ann.node.propose("milk")
-    (before,) = await room.transport().inspect()
+    (before,) = await look_at(room.transport())
     assert before.keeper_id
     await room.transport().close_room(60)
     assert keeper.server.statistics().stored_bytes == COPY_BYTES
@@ -50,7 +50,7 @@ async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room
         connection.send(frames.Delete(before.keeper_id))
         connection.send(frames.Create())
         await eventually(lambda: frames.encode_frame(frames.Create()) in keeper.traffic[seen:])
-    (after,) = await room.transport().inspect()
+    (after,) = await look_at(room.transport())
     assert (after.is_closed, after.keeper_id) == (True, None)
 
 

@@ -9,7 +9,7 @@ from msgspec import ValidationError
 from msgspec.structs import replace
 from websockets.asyncio.client import connect
 
-from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
+from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of, look_at
 from tests.waiting import eventually
 from wraft.core._types import COMMAND, NOOP, SKIPPED, Entry
 from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
@@ -199,7 +199,7 @@ async def test_a_server_cannot_claim_the_copy_of_another_keeper(
     monkeypatch.setattr(frames, "VIEWER_HEARTBEAT", 0)
     await room.begin("milk")
     [honest], impostor = room.keepers[:], await room.add_keeper()
-    await room.transport().inspect()
+    await look_at(room.transport())
     hello = frames.decode_member_frame(impostor.traffic[1])
     assert isinstance(hello, frames.Hello)
     async with connect(honest.url, proxy=None) as viewer:

@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
+from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of, look_at
 from tests.waiting import eventually
 from wraft.core import NoLeader, OperationRefused, OutcomeUnknown, Stopped
 from wraft.core._wire.codec import encode_message
@@ -204,7 +204,7 @@ async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
         await ann.keep()
     room.keepers.insert(0, first)
     await first.start()
-    assert (await room.transport().inspect())[0].keeper_id is not None
+    assert (await look_at(room.transport()))[0].keeper_id is not None
     async with room.visit("ann") as ann:
         await eventually(lambda: (one := ann.transport.keepers[0]).connected and not one.keeper_id)
         with closing(sqlite3.connect(first.folder / FILE_NAME)) as database:
@@ -238,20 +238,19 @@ async def test_each_connection_gets_a_new_token(room: Room) -> None:
     assert "It has expired." in str(room.events[0])
 
 
-async def test_an_inspection_names_each_problem_and_joins_no_cluster(room: Room) -> None:
+async def test_a_member_is_told_what_is_wrong_with_each_keeper(room: Room) -> None:
     _, away, other = [await room.add_keeper() for _ in range(3)]
-    await room.begin()
-    async with room.visit("ann") as ann:
-        await ann.node.propose("milk")
-        await away.stop()
-        other.tamper = lambda frame: [
-            frames.Peers({}) if type(frame) is frames.Challenge else frame
-        ]
-        first, second, third = await room.transport().inspect()
-        assert (first.keeper_id, first.error) == (ann.transport.keepers[0].keeper_id, None)
-        assert (second.connected, bool(second.error)) == (False, True)
-        assert "does not speak the keeper protocol" in str(third.error)
-        assert ann.node.status().learners == (id_of("ann"),)
+    await away.stop()
+    other.tamper = lambda frame: [frames.Peers({}) if type(frame) is frames.Challenge else frame]
+
+    def is_reported(url: str, text: str) -> bool:
+        return any(url in str(event) and text in str(event) for event in room.events)
+
+    async with room.visit("ann", bootstrap=True) as ann:
+        await eventually(lambda: is_reported(away.url, "AddressFailed"))
+        await eventually(lambda: is_reported(other.url, "does not speak the keeper protocol"))
+        await eventually(lambda: ann.transport.keepers[0].connected)
+        assert [keeper.connected for keeper in ann.transport.keepers] == [True, False, False]
 
 
 @pytest.mark.parametrize("urls", ["https://a.example", "wss://", "wss://a:b", [], ["ws://a"] * 2])

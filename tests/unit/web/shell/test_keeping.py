@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.transport.keeper.keepers import TappedKeeper
+from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.faults import settle
 from tests.unit.web.shell.test_new_link import has_total, make_link, meet
@@ -110,7 +110,7 @@ async def test_a_change_of_kind_replaces_the_list_until_somebody_else_has_joined
     for name, saved in ("Only on our devices", "this device"), ("Always available", "a server"):
         await ann.click("change-kind", *["make-link"] * (name == "Always available"))
         await ann.until(devices.tasks[ann].done)
-        (old,) = await NativeKeeperTransport(ann.key, keeper.url).inspect()
+        (old,) = await look_at(NativeKeeperTransport(ann.key, keeper.url))
         assert old.keeper_id is None
         await devices.restarts(ann)
         await ann.shows("kind", name)

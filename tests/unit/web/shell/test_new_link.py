@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.transport.keeper.keepers import TappedKeeper
+from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
@@ -310,7 +310,7 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await keeper.start()
         await ann.until(lambda: not ann.session.rotation.notes.old_keys)
         await ann.until(lambda: bool(ann.app.member.status.keepers))
-        (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
+        (old,) = await look_at(NativeKeeperTransport(devices.key, keeper.url))
         assert (old.is_closed, old.keeper_id) == (True, None)
         await devices.close(ann)
     finally:

@@ -1,5 +1,6 @@
-"""Checks each step of connecting to other members over WebRTC, to find the one that fails.
+"""Checks each step of reaching an introducer or an MQTT broker, to find the one that fails.
 
+A browser reports all of these failures alike. A site's /check page tests the steps that follow.
 Each step raises `StepFailed` if it fails. Requires the `webrtc` extra.
 """
 
@@ -9,15 +10,12 @@ import asyncio
 import secrets
 import socket
 import ssl
-from collections.abc import AsyncIterator, Iterator, Sequence
-from contextlib import asynccontextmanager, suppress
-from typing import Any, Final, Literal, NamedTuple
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
 import msgspec
-from aioice import stun
-from aioice.turn import TurnTransport, create_turn_endpoint
-from aiortc.rtcicetransport import parse_stun_turn_uri
 from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 from websockets.proxy import get_proxy
@@ -28,11 +26,10 @@ from wraft.node._member.network import explain_refusal
 from wraft.transport.common import Durability, new_key, new_member_id
 from wraft.transport.common.unstable.dialing import loopback_address
 from wraft.transport.common.unstable.native import connect_websocket
-from wraft.transport.common.unstable.signalling import PROTOCOL, Rejection, Welcome
-from wraft.transport.webrtc import IceServer, IntroducerChanged, IntroducerState, TransportEvent
+from wraft.transport.common.unstable.signalling import PROTOCOL, Rejection
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState, TransportEvent
 from wraft.transport.webrtc.native import NativeTransport
 from wraft.transport.webrtc.unstable import (
-    TURN_ERRORS,
     address_for_room,
     decode,
     is_broker_address,
@@ -49,22 +46,17 @@ class StepFailed(Exception):
 
 
 def check_connectivity(url: str) -> Iterator[Finding]:
-    """Check each step, stopping at the first failure that the later steps depend on."""
+    """Check each step, stopping at the first failure."""
     try:
         if is_broker_address(url):
-            broker = parse_broker_address(url)
-            yield from _reach_server(broker.url)
+            yield from _reach_server(parse_broker_address(url).url)
             asyncio.run(enter_room_at_broker(url))
-            named = list(broker.ice_servers)
             yield Finding("broker", "It admits members.")
         else:
             yield from _reach_server(url)
-            named = asyncio.run(_reach_introducer(url))
+            asyncio.run(_reach_introducer(url))
             yield Finding("upgrade", "A WebSocket opens.")
             yield Finding("room", "The introducer answers.")
-        yield from _use_ice_servers(parse_ice_servers(named))
-        asyncio.run(connect_two_members(url))
-        yield Finding("data channel", "Two members on this machine connect to each other.")
     except StepFailed as failed:
         yield failed.finding
 
@@ -83,25 +75,13 @@ def _reach_server(url: str) -> Iterator[Finding]:
             yield Finding("certificate", "It is valid.")
 
 
-async def _reach_introducer(url: str) -> list[IceServer]:
+async def _reach_introducer(url: str) -> None:
     room = secrets.token_hex(32)
     websocket = await open_websocket(address_for_room(url, room))
     try:
-        return await enter_room(websocket, room)
+        await enter_room(websocket, room)
     finally:
         await websocket.close()
-
-
-def _use_ice_servers(servers: Sequence[IceUrl]) -> Iterator[Finding]:
-    for server in servers:
-        try:
-            if server.is_relay:
-                asyncio.run(use_relay(server))
-                yield Finding(server.step, f"{server.url} relays packets.")
-            elif server.transport == "udp":
-                yield Finding(server.step, f"{server.url} sees this machine as {ask_stun(server)}.")
-        except StepFailed as failed:
-            yield failed.finding
 
 
 # --- name, port and certificate -------------------------------------------------------------------
@@ -254,8 +234,8 @@ async def open_websocket(url: str) -> ClientConnection:
         raise StepFailed("upgrade", text, advice) from None
 
 
-async def enter_room(websocket: ClientConnection, room: str) -> list[IceServer]:
-    """Enter a room, and return the STUN and TURN servers that the introducer advertises."""
+async def enter_room(websocket: ClientConnection, room: str) -> None:
+    """Enter a room, as a member does."""
     join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_member_id()}
     try:
         async with asyncio.timeout(_ROOM_TIMEOUT):
@@ -269,7 +249,6 @@ async def enter_room(websocket: ClientConnection, room: str) -> list[IceServer]:
         reason, advice = explain_refusal(frame.code, frame.message)
         text = f"The introducer rejects this machine. {reason}"
         raise StepFailed("room", text, advice or _OTHER_REFUSAL)
-    return frame.ice_servers if isinstance(frame, Welcome) else []
 
 
 # --- an MQTT broker -------------------------------------------------------------------------------
@@ -308,203 +287,3 @@ async def enter_room_at_broker(address: str) -> None:
             "Use the port and path of its WebSocket endpoint, often 8083, 8084 or 8884 and /mqtt."
         )
         raise StepFailed("broker", text, advice)
-
-
-# --- the addresses of STUN and TURN servers -------------------------------------------------------
-
-Transport = Literal["udp", "tcp", "tls"]
-
-
-class IceUrl(NamedTuple):
-    """A URL of a STUN or TURN server, with the credentials."""
-
-    url: str
-    is_relay: bool
-    host: str
-    port: int
-    transport: Transport
-    username: str | None
-    credential: str | None
-
-    @property
-    def step(self) -> str:
-        """The name of the step that checks this server."""
-        return "TURN" if self.is_relay else "STUN"
-
-    def resolve(self) -> tuple[socket.AddressFamily, Any]:
-        """Return the address for a socket."""
-        try:
-            found = socket.getaddrinfo(self.host, self.port, type=socket.SOCK_DGRAM)
-        except (OSError, UnicodeError):
-            advice = "Correct the options of the introducer, or add the name to the DNS."
-            text = f"The name in {self.url} is unknown."
-            raise StepFailed(self.step, text, advice) from None
-        return found[0][0], found[0][4]
-
-    def no_response(self) -> StepFailed:
-        """Return the failure of a server that does not respond."""
-        port = f"port {self.port} ({'UDP' if self.transport == 'udp' else 'TCP'})"
-        advice = f"Make sure that it is running and that its firewall allows {port}."
-        if self.transport == "udp":
-            advice += (
-                " If it responds from other networks, this network blocks UDP, and members here "
-                "need a TURN server that also uses TLS, like turns:HOST:443?transport=tcp."
-            )
-        return StepFailed(self.step, f"{self.url} does not respond.", advice)
-
-
-def parse_ice_servers(servers: Sequence[IceServer]) -> list[IceUrl]:
-    """Parse the URLs of all servers."""
-    return [
-        _parse(server, url)
-        for server in servers
-        for url in ([server.urls] if isinstance(server.urls, str) else server.urls)
-    ]
-
-
-def _parse(server: IceServer, url: str) -> IceUrl:
-    try:
-        parts = parse_stun_turn_uri(url)
-    except ValueError:
-        advice = "Correct it in the options of the introducer: stun:HOST:PORT or turn:HOST:PORT."
-        raise StepFailed("STUN and TURN", f"{url} is malformed.", advice) from None
-    transport: Transport = parts.get("transport", "udp")
-    if parts["scheme"].endswith("s"):
-        transport = "tls"
-    is_relay = parts["scheme"].startswith("turn")
-    return IceUrl(
-        url, is_relay, parts["host"], parts["port"], transport, server.username, server.credential
-    )
-
-
-# --- STUN tells members their public address ------------------------------------------------------
-
-_ATTEMPTS: Final = 6
-_PAUSE: Final = 1.0
-
-
-def ask_stun(server: IceUrl) -> str:
-    """Return the public address of this machine."""
-    family, address = server.resolve()
-    request = bytes(stun.Message(stun.Method.BINDING, stun.Class.REQUEST))
-    with socket.socket(family, socket.SOCK_DGRAM) as client:
-        client.settimeout(_PAUSE)
-        for _ in range(_ATTEMPTS):
-            with suppress(OSError, ValueError, KeyError):
-                client.connect(address)
-                client.send(request)
-                response = stun.parse_message(client.recv(2048))
-                return str(response.attributes["XOR-MAPPED-ADDRESS"][0])
-    raise server.no_response()
-
-
-# --- TURN relays between members that cannot connect directly -------------------------------------
-
-_RELAY_TIMEOUT: Final = 6.0
-"""Seconds to wait for a relayed address, and again for a packet to arrive."""
-_INTERVAL: Final = 0.2
-
-_UNAUTHORIZED: Final = 401
-
-
-class _End(asyncio.DatagramProtocol):
-    """One of two relayed addresses that send packets to each other."""
-
-    def __init__(self) -> None:
-        self.received = asyncio.Event()
-        self.closed = asyncio.Event()
-
-    def datagram_received(self, data: bytes, addr: Any) -> None:  # noqa: ARG002  (the base class's)
-        self.received.set()
-
-    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002  (the base class's)
-        self.closed.set()
-
-
-async def use_relay(server: IceUrl) -> None:
-    """Send packets between two relayed addresses."""
-    async with _relayed_address(server) as (one, first), _relayed_address(server) as (two, second):
-        with suppress(TimeoutError):
-            async with asyncio.timeout(_RELAY_TIMEOUT):
-                while not (first.received.is_set() and second.received.is_set()):
-                    # Each end receives only from addresses to which it has sent.
-                    one.sendto(b"test", two.get_extra_info("sockname"))
-                    two.sendto(b"test", one.get_extra_info("sockname"))
-                    await asyncio.sleep(_INTERVAL)
-                return
-    raise StepFailed(
-        "TURN",
-        f"{server.url} accepts members, but relays no packets.",
-        "Open its relay ports in its firewall (for coturn: UDP, 49152 to 65535). Behind a router, "
-        "set its public address (external-ip). It must also relay to its own address "
-        "(allowed-peer-ip).",
-    )
-
-
-@asynccontextmanager
-async def _relayed_address(server: IceUrl) -> AsyncIterator[tuple[TurnTransport, _End]]:
-    server.resolve()  # an unknown name has its own error
-    try:
-        async with asyncio.timeout(_RELAY_TIMEOUT):
-            transport, end = await create_turn_endpoint(
-                _End,
-                (server.host, server.port),
-                server.username,
-                server.credential,
-                ssl=server.transport == "tls" or None,
-                transport="udp" if server.transport == "udp" else "tcp",
-            )
-    except stun.TransactionFailed as error:
-        raise _explain(server, error.response.error_code or 0) from None
-    except (OSError, stun.TransactionError):  # with TimeoutError
-        raise server.no_response() from None
-    try:
-        yield transport, end
-    finally:
-        transport.close()
-        with suppress(TimeoutError):
-            await asyncio.wait_for(end.closed.wait(), 1)
-
-
-def _explain(server: IceUrl, code: int) -> StepFailed:
-    reason = TURN_ERRORS.get(code, "error")
-    if code == _UNAUTHORIZED:
-        advice = (
-            "Give the TURN server and the introducer the same secret, and synchronize their clocks."
-        )
-    else:
-        advice = "Check the TURN server's log and limits."
-    return StepFailed("TURN", f"{server.url} refuses to relay: {reason} ({code}).", advice)
-
-
-# --- a data channel -------------------------------------------------------------------------------
-
-_CHANNEL_TIMEOUT: Final = 40.0
-"""Unresponsive servers delay each member by 5 s or more, and an attempt restarts after 15 s."""
-
-
-async def connect_two_members(url: str) -> None:
-    """Open a data channel between two members in this process, using a throwaway key."""
-    key = new_key(Durability.BROWSER)
-    members = [NativeTransport(url, key) for _ in range(2)]
-    connected = asyncio.Event()
-
-    def on_peers(peers: frozenset[str]) -> None:
-        if peers:
-            connected.set()
-
-    try:
-        async with asyncio.timeout(_CHANNEL_TIMEOUT):
-            for member in members:
-                await member.start(new_member_id(), lambda _peer, _message: None, on_peers)
-            await connected.wait()
-    except TimeoutError:
-        raise StepFailed(
-            "data channel",
-            "Two members on this machine cannot connect to each other.",
-            "Allow UDP between all local ports in this machine's firewall. The machine also needs "
-            "a network interface other than loopback.",
-        ) from None
-    finally:
-        for member in members:
-            await member.stop()

@@ -78,7 +78,7 @@ class Network(msgspec.Struct, frozen=True):
             self._webrtc(key, on_event) for key in reversed(keys) if self.introducers
         ]
         if self.keeper:
-            others.extend(self.make_keeper_transport(key, on_event) for key in reversed(keys))
+            others.extend(self._keepers(key, on_event) for key in reversed(keys))
         if self.uses_tcp:
             tcp = self._tcp(keys, addresses, on_event)
             return CombinedTransport(tcp, *others) if others else tcp
@@ -124,10 +124,7 @@ class Network(msgspec.Struct, frozen=True):
             on_event=on_event,
         )
 
-    def make_keeper_transport(
-        self, key: str, on_event: Callable[[Event], None] | None = None
-    ) -> KeeperTransport:
-        """Create the transport for keepers. Raises the same errors as `make_transport`."""
+    def _keepers(self, key: str, on_event: Callable[[Event], None] | None) -> KeeperTransport:
         try:
             from wraft.transport.keeper.native import NativeKeeperTransport  # noqa: PLC0415  see above
         except ModuleNotFoundError as error:

@@ -363,7 +363,9 @@ async function enterKeeper(address, { token, sockets }) {
   const [HELLO, COPY] = [2, 3];
   const failed = new Failed("The server that relays between networks does not let this device in.", {
     visitor: ANOTHER_NETWORK,
-    owner: `\`wraft doctor --introducer URL --keeper ${publicAddress(address)}\` says why.`,
+    owner:
+      `A keeper must run at ${publicAddress(address)}, with that host as its --keep-host, and accept the ` +
+      "site's token if it requires one. A member started with `wraft run --keeper` logs the reason.",
   });
   const keys = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
   const url = new URL(address);

@@ -280,11 +280,6 @@ class KeeperConnection:
 
     # ------------------------------------------------------------------------------------- the copy
 
-    async def first_attempt(self) -> KeeperInfo:
-        """Wait until an attempt to connect has an outcome. A failure becomes the `error`."""
-        await self._until(lambda: self.info.connected or self.info.error or self.failure)
-        return replace(self.info, error=self.info.error or self.failure or None)
-
     async def create_copy(self) -> str:
         """Return the id of the copy, creating it if necessary.
 

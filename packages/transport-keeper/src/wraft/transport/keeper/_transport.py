@@ -157,14 +157,6 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             for info in self._unconnected
         ]
 
-    async def inspect(self) -> tuple[KeeperInfo, ...]:
-        """Connect to each keeper once and return its status, without affecting the cluster.
-
-        Works without `start`. If a keeper cannot be reached, its `error` says why.
-        """
-        async with self._visit() as keepers:
-            return tuple([await keeper.first_attempt() for keeper in keepers])
-
     async def close_room(
         self,
         timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
@@ -184,23 +176,18 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             async with _answer_of(keeper, timeout):
                 await keeper.close_room()
 
-        async with self._visit() as keepers:
-            errors = await asyncio.gather(*map(close, keepers), return_exceptions=True)
-        for error in filter(None, errors):
-            raise error
-
-    @asynccontextmanager
-    async def _visit(self) -> AsyncIterator[list[KeeperConnection]]:
         keepers = self._make_connections(Owner())
         for keeper in keepers:
             keeper.start(new_member_id())
         try:
-            yield keepers
+            errors = await asyncio.gather(*map(close, keepers), return_exceptions=True)
         finally:
             for keeper in keepers:
                 keeper.close()
             for keeper in keepers:
                 await keeper.wait_closed()
+        for error in filter(None, errors):
+            raise error
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Stop relaying between the learners of a large cluster. See `SelectiveTransport`."""

@@ -1,12 +1,10 @@
-"""ICE (RFC 8445): STUN and TURN servers, and the errors of TURN."""
+"""ICE (RFC 8445): STUN and TURN servers."""
 
 from collections.abc import Iterable, Iterator
 
 import msgspec
 
 from wraft.transport.common.unstable import IceServer, ice_url_kind
-
-# ----------------------------------------------------------------------------------- usable servers
 
 
 def usable_servers(servers: Iterable[IceServer]) -> Iterator[IceServer]:
@@ -23,17 +21,3 @@ def usable_servers(servers: Iterable[IceServer]) -> Iterator[IceServer]:
             yield server
         elif valid:
             yield msgspec.structs.replace(server, urls=valid)
-
-
-# --------------------------------------------------------------------------- errors of TURN servers
-
-
-TURN_ERRORS = {
-    401: "Unauthorized",
-    403: "Forbidden",
-    438: "Stale Nonce",
-    486: "Allocation Quota Reached",
-    508: "Insufficient Capacity",
-    701: "it cannot be reached",
-}
-"""The common error codes: RFC 8489, section 14.8, and RFC 8656, section 19. 701 is WebRTC's own."""

@@ -3,7 +3,6 @@
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from wraft.transport.webrtc._ice import TURN_ERRORS
 from wraft.transport.webrtc._signalling.addresses import (
     ADDRESS_DESCRIPTION,
     address_for_room,
