@@ -13,7 +13,7 @@ warnings.filterwarnings("ignore", "This process .* is multi-threaded")
 def main(address: str, token: str) -> None:
     with Client(Coordination, address, token, timeout=60) as client:
         cluster = BlockingCluster(client, ttl=60)
-        with cluster.lock("parent") as inherited, cluster.mirror("forks"):
+        with cluster.lock("parent") as inherited:
             for _ in range(2):
                 if (child := os.fork()) == 0:
                     assert not inherited.is_held

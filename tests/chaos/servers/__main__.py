@@ -75,7 +75,7 @@ async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], N
 
 
 async def _check_end(servers: Servers, seen: Observations) -> None:
-    """Each member, the watch and the mirror must come to the same values. No item may be lost."""
+    """Each member and the watch must come to the same values. No item may be lost."""
 
     async def differences() -> list[str]:
         found = [
@@ -85,9 +85,8 @@ async def _check_end(servers: Servers, seen: Observations) -> None:
             async with Client(Coordination, data_directory=member.directory) as client:
                 stored = await Cluster(client).entries(COUNTERS)
             values = {entry.key: entry.value for entry in stored.entries}
-            for name, copy in (("watch", seen.watched), ("mirror", seen.mirrored)):
-                if copy != values:
-                    found.append(f"the {name} has {copy}, and {member.directory.name} {values}")
+            if seen.watched != values:
+                found.append(f"the watch has {seen.watched}, and {member.directory.name} {values}")
         return found
 
     found = ["a member does not answer"]

@@ -25,12 +25,11 @@ class Observations:
 
     restores: int = 0
     progress: dict[str, int] = field(
-        default_factory=lambda: dict.fromkeys(("counters", "watch", "mirror", "lock", "queue"), 0)
+        default_factory=lambda: dict.fromkeys(("counters", "watch", "lock", "queue"), 0)
     )
     is_writing: bool = True
     history: Recorder[int, int] = field(default_factory=Recorder)
     watched: dict[str, str] = field(default_factory=dict)
-    mirrored: dict[str, str] = field(default_factory=dict)
     token: int = 0
     holder: tuple[int, Lock] | None = None
     """The last holder of the lock, with the number of restores before it."""
@@ -82,19 +81,6 @@ async def watch(cluster: Cluster, seen: Observations) -> None:
                     seen.progress["watch"] += 1
 
 
-async def mirror(cluster: Cluster, seen: Observations) -> None:
-    """A mirror never goes back."""
-    async with cluster.mirror(COUNTERS) as values:
-        while True:
-            now = dict(values.items())
-            for key, value in seen.mirrored.items():
-                if seen.is_current(key):
-                    assert int(now.get(key, 0)) >= int(value), f"{key} went back from {value}"
-            seen.progress["mirror"] += now != seen.mirrored
-            seen.mirrored = now
-            await asyncio.sleep(_PAUSE)
-
-
 async def lock(cluster: Cluster, seen: Observations) -> None:
     """One program at a time has a lock, and tokens only grow, also over a restore."""
     while seen.is_writing:
@@ -136,4 +122,4 @@ async def consume(cluster: Cluster, seen: Observations) -> None:
 Program = Callable[[Cluster, Observations], Coroutine[None, None, None]]
 WRITERS: tuple[Program, ...] = (count, count, lock, lock, produce)
 """These end when `is_writing` is false."""
-READERS: tuple[Program, ...] = (watch, mirror, consume)
+READERS: tuple[Program, ...] = (watch, consume)

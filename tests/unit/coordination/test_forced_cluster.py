@@ -119,11 +119,12 @@ async def test_running_programs_are_told() -> None:
         await later.acquire()
         revision = await cluster.put("colour", "blue")
         watching = asyncio.ensure_future(anext(cluster.watch("colour", after=revision)))
-        async with cluster.mirror() as mirror, node_of(await restored(backup)) as new:
+        async with node_of(await restored(backup)) as new:
             move(new)
             with pytest.raises(Compacted, match=r"from a backup.*read the entries again"):
                 await asyncio.wait_for(watching, 10)
-            await eventually(lambda: mirror == {"colour": "red"})
+            found = await cluster.entries()
+            assert [(entry.key, entry.value) for entry in found.entries] == [("colour", "red")]
             for lock in earlier, later:
                 with pytest.raises(Conflict):
                     await cluster.transaction(Holds("l", lock.token))
@@ -132,7 +133,7 @@ async def test_running_programs_are_told() -> None:
                     await claim.release()
             assert await cluster.queue("mail").take().acquire() == "a"
             assert await cluster.put("colour", "green") > revision
-            await eventually(lambda: mirror == {"colour": "green"})
+            assert (await anext(cluster.watch(after=found.revision))).value == "green"
 
 
 async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:

@@ -113,13 +113,13 @@ async def test_a_block_is_cancelled_whatever_ends_the_renewals() -> None:
                 await asyncio.Event().wait()
 
 
-@pytest.mark.parametrize("kind", ["lock", "lease", "mirror"])
+@pytest.mark.parametrize("kind", ["lock", "lease"])
 @pytest.mark.parametrize("is_entered", [False, True])
 async def test_two_tasks_cannot_share_a_block(kind: str, *, is_entered: bool) -> None:
     """The end of one block would end what the other one relies on."""
     async with three() as members:
         cluster = members.program()
-        block = cluster.lease() if kind == "lease" else getattr(cluster, kind)("a")
+        block = cluster.lease() if kind == "lease" else cluster.lock("a")
         entered, end = asyncio.Event(), asyncio.Event()
 
         async def use() -> None:

@@ -10,7 +10,6 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
-from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination, Put
 from wraft.core import Context
 from wraft.node import Client
@@ -26,13 +25,11 @@ TEXT = "\N{EURO SIGN}" * 50_000
 
 @pytest.mark.slow
 @pytest.mark.real_clock
-async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> None:
+async def test_entries_and_watches_take_more_than_a_message_holds() -> None:
     async with cluster() as members, members.client() as client:
         outside = Cluster(client)
-        async with outside.mirror() as early:
-            await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20)))
-            await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20, 40)))
-            await eventually(lambda: len(early) == 40)
+        await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20)))
+        await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20, 40)))
         watch = outside.watch(after=0)
         first, second, change, _ = await asyncio.gather(
             outside.entries(), outside.entries(), anext(watch), outside.delete("none")

@@ -379,8 +379,8 @@ async def test_all_calls_work_within_the_rights_at_every_member() -> None:
     async with three() as members:
         await members.program().put("config/a", "1")
         for node in members.nodes:
-            async with program(node) as ann, ann.mirror("config/") as mirror, ann.lease() as lease:
-                assert dict(mirror) == {"config/a": "1"}
+            async with program(node) as ann, ann.lease() as lease:
+                assert [entry.value for entry in (await ann.entries("config/")).entries] == ["1"]
                 revision = await ann.put("jobs/a", "1", lease=lease)
                 assert (await anext(ann.watch("jobs/", after=revision - 1))).key == "jobs/a"
                 async with ann.lock("jobs/lock") as lock:
@@ -401,7 +401,7 @@ async def test_a_refused_call_fails_alone() -> None:
             ann.lock("secret").acquire(),
             ann.queue("secret").take().acquire(),
             ann.lead("secret", lambda _: asyncio.sleep(0)),
-            ann.mirror("").acquire(),
+            ann.entries(""),
             anext(ann.watch("")),
             ann.put("jobs/a", "1", lease=foreign),
             ann.add("jobs/n"),

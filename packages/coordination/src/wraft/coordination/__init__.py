@@ -8,14 +8,12 @@ from wraft.coordination._client.claims import Lock, Queue, TakenItem
 from wraft.coordination._client.cluster import Cluster
 from wraft.coordination._client.connection import MemberConnection
 from wraft.coordination._client.leases import Lease
-from wraft.coordination._client.watches import Mirror
 from wraft.coordination._errors import (
     Compacted,
     Conflict,
     CoordinationError,
     LeaseLost,
     LockLost,
-    MirrorStopped,
     PermissionDenied,
 )
 from wraft.coordination._state.commands import Check, Delete, Holds, Put
@@ -41,8 +39,6 @@ __all__ = [
     "Lock",
     "LockLost",
     "MemberConnection",
-    "Mirror",
-    "MirrorStopped",
     "PermissionDenied",
     "Put",
     "Queue",

@@ -42,7 +42,3 @@ class Compacted(CoordinationError):
     says which. Read the keys again with `Cluster.entries`, and start a new watch after that
     revision.
     """
-
-
-class MirrorStopped(CoordinationError):
-    """A mirror can no longer follow changes, so its values may be stale. The message says why."""

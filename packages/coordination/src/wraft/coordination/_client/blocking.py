@@ -12,7 +12,6 @@ from wraft.coordination._client.claims import Lock, TakenItem
 from wraft.coordination._client.cluster import Cluster
 from wraft.coordination._client.connection import MemberConnection, connect
 from wraft.coordination._client.leases import Lease
-from wraft.coordination._client.watches import Mirror
 from wraft.coordination._state.commands import Operation
 from wraft.coordination._state.queries import Entries, Holder
 from wraft.coordination._state.store import Entry
@@ -37,7 +36,7 @@ B = TypeVar("B", bound=_Block)
 
 
 class BlockingBlock(Generic[B]):
-    """A synchronous context manager for a lock, lease, queue item or mirror.
+    """A synchronous context manager for a lock, lease or queue item.
 
     A thread cannot be cancelled, so the block keeps running if the lock is lost. `is_held` then
     becomes false, and the end of the block raises `LockLost`.
@@ -145,10 +144,6 @@ class BlockingCluster:
         """See `Cluster.watch`. Iterating blocks until the next change."""
         # Not a generator, which an exception would exhaust: the next loop would end silently.
         return iter(self._cluster.watch(prefix, after=after).wait_in_thread, None)
-
-    def mirror(self, prefix: str = "") -> BlockingBlock[Mirror]:
-        """See `Cluster.mirror`: `with cluster.mirror("settings/") as settings`."""
-        return BlockingBlock(self._cluster.mirror(prefix), self._connection)
 
     def lock(
         self, name: str, *, owner: str | None = None, timeout: float | None = None

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from wraft.coordination._client.claims import Lock, Queue
 from wraft.coordination._client.connection import MemberConnection, connect
 from wraft.coordination._client.leases import Lease, SharedLease
-from wraft.coordination._client.watches import Mirror, Watch
+from wraft.coordination._client.watches import Watch
 from wraft.coordination._errors import Conflict, LockLost
 from wraft.coordination._state.commands import (
     CONFLICT,
@@ -149,13 +149,6 @@ class Cluster:
             the watch starts when iteration begins
         """
         return Watch(self._connection, prefix, after)
-
-    def mirror(self, prefix: str = "") -> Mirror:
-        """Return a local copy of the keys that begin with `prefix`, which is kept up to date.
-
-        Use it for settings that are read often: `async with cluster.mirror("settings/") as values`.
-        """
-        return Mirror(self._connection, prefix)
 
     def lease(self, ttl: float | None = None) -> Lease:
         """Return a lease for keys that exist while a block runs: `async with cluster.lease()`.
