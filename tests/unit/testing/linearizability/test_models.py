@@ -13,7 +13,6 @@ from wraft.testing.linearizability import (
     Operation,
     Put,
     Result,
-    StateModel,
     check,
 )
 from wraft.testing.linearizability._models import CounterModel, Model
@@ -30,18 +29,14 @@ def test_the_models_of_keyvalue_behave_like_it(
     sequence: list[Put | Delete | CompareAndSet],
 ) -> None:
     real, model = KeyValue(), KeyValueModel()
-    own: StateModel[object, str | None] = StateModel(KeyValue)
-    state, encoded = model.initial, own.initial
+    state = model.initial
     for command in sequence:
         call = as_command(command)
         expected = apply_function(real)(call, Context())
+        assert model.step(state, command, "another output") is None
         state, output = model.apply(state, command)
         assert output == expected
         assert model.apply(state, Get("x")) == (state, real.items.get("x"))
-        assert own.step(encoded, call, "another output") is None
-        after = own.step(encoded, call, expected)
-        assert after is not None
-        encoded = after
 
 
 class StaleReads(CounterModel):

@@ -10,17 +10,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from tests.unit.testing.linearizability.diagrams import KeyValueOperation
-from wraft.core import Context
 from wraft.testing.linearizability import (
     UNKNOWN,
     CompareAndSet,
     Delete,
     Get,
     KeyValueModel,
+    Model,
     Operation,
     Put,
     Result,
-    StateModel,
     check,
 )
 from wraft.testing.linearizability._models import CounterModel, KeyValueInput, Value
@@ -150,19 +149,18 @@ class Add(Struct):
     number: int
 
 
-class Sum(Struct):
-    total: int = 0
+class Sum(Model[int, Add, int]):
+    initial = 0
 
-    def apply(self, command: Add, context: Context) -> int:
-        self.total += command.number
-        return self.total
+    def apply(self, state: int, wanted: Add, /) -> tuple[int, int]:
+        return state + wanted.number, state + wanted.number
 
 
 def test_inputs_need_no_hash() -> None:
     lost: Operation[Add, int] = Operation("a", "sum", Add(1), None, 1, None)
     known = Operation("b", "sum", Add(1), 3, 2, 3)
     read = Operation("c", "sum", Add(0), 3, 4, 5)
-    model: StateModel[Add, int] = StateModel(Sum)
+    model = Sum()
     assert check(model, [lost, lost, known, read]).result is Result.LINEARIZABLE
     assert check(model, [lost, known, read]).result is Result.NOT_LINEARIZABLE
 

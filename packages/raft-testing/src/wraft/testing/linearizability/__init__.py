@@ -15,8 +15,8 @@ from wraft.testing.linearizability._models import (
     Delete,
     Get,
     KeyValueModel,
+    Model,
     Put,
-    StateModel,
 )
 from wraft.testing.linearizability._operations import UNKNOWN, Operation, Recorder
 
@@ -26,11 +26,11 @@ __all__ = [
     "Delete",
     "Get",
     "KeyValueModel",
+    "Model",
     "Operation",
     "Put",
     "Recorder",
     "Result",
-    "StateModel",
     "Verdict",
     "check",
 ]

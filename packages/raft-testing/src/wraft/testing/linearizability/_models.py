@@ -1,15 +1,10 @@
 """Models: what a single copy of the data does, one operation after another."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable
-from typing import Any, Generic, TypeAlias, TypeVar
+from typing import Generic, TypeAlias, TypeVar
 
-import msgspec
 from msgspec import Struct
 
-from wraft.core import Context
-from wraft.core._state_machine.introspection import apply_function
-from wraft.core.interfaces import State
 from wraft.testing.linearizability._operations import UNKNOWN, Unknown
 
 S = TypeVar("S")
@@ -94,22 +89,3 @@ class CounterModel(Model[int, int, int]):
 
     def apply(self, state: int, wanted: int, /) -> tuple[int, int]:
         return state + wanted, state + wanted
-
-
-class StateModel(Model[bytes, Input, Output]):
-    """Uses your own ``State`` as its specification, with a single key for all operations.
-
-    Every step decodes and encodes the state, so keep it small. Commands get an empty context.
-
-    :param make: returns a new state that msgspec can encode
-    """
-
-    def __init__(self, make: Callable[[], State]) -> None:
-        state: Any = make()
-        self.initial = msgspec.msgpack.encode(state)
-        self._decode: Callable[[bytes], Any] = msgspec.msgpack.Decoder(type(state)).decode
-
-    def apply(self, state: bytes, wanted: Input, /) -> tuple[bytes, Output]:
-        copy = self._decode(state)
-        output: Output = apply_function(copy)(wanted, Context())
-        return msgspec.msgpack.encode(copy), output
