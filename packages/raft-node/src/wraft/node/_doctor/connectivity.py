@@ -77,11 +77,8 @@ def _reach_server(url: str) -> Iterator[Finding]:
 
 async def _reach_introducer(url: str) -> None:
     room = secrets.token_hex(32)
-    websocket = await open_websocket(address_for_room(url, room))
-    try:
+    async with await open_websocket(address_for_room(url, room)) as websocket:
         await enter_room(websocket, room)
-    finally:
-        await websocket.close()
 
 
 # --- name, port and certificate -------------------------------------------------------------------
@@ -118,17 +115,11 @@ class Server(NamedTuple):
 
 
 def parse_url(url: str) -> Server:
-    """Return the server of a URL like wss://example.org/v1."""
-    malformed = StepFailed("URL", f"{url} is not an introducer address.", "Use wss://HOST/v1.")
-    try:
-        parts = urlsplit(url)
-        uses_tls = parts.scheme == "wss"
-        port = parts.port or (443 if uses_tls else 80)
-    except ValueError:
-        raise malformed from None
-    if not parts.hostname:
-        raise malformed
-    return Server(parts.hostname, port, uses_tls, loopback_address(url))
+    """Return the server of a valid URL like wss://example.org/v1."""
+    parts = urlsplit(url)
+    uses_tls = parts.scheme == "wss"
+    port = parts.port or (443 if uses_tls else 80)
+    return Server(parts.hostname or "", port, uses_tls, loopback_address(url))
 
 
 def find_address(server: Server) -> str:

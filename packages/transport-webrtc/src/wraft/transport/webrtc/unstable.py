@@ -10,7 +10,6 @@ from wraft.transport.webrtc._signalling.addresses import (
     is_broker_address,
     is_introducer_address,
     parse_broker_address,
-    public_address,
 )
 from wraft.transport.webrtc._signalling.frames import RETRY_SOON, decode
 
