@@ -151,15 +151,11 @@ def test_windows_without_a_direct_path_continue_when_others_freeze_and_crash(
     eve.picture("newcomer")
 
 
-def test_the_front_page_offers_both_kinds_and_invite_changes_it(make_world: MakeWorld) -> None:
+def test_invite_changes_the_kind_of_a_new_list(make_world: MakeWorld) -> None:
     world = make_world(default_kind=True)
     ann, bob, *_ = world.phones
-    ann.open("../")
+    ann.open("#new-kept")
     ann.page.set_viewport_size({"width": 375, "height": 667})
-    todo = ann.page.get_by_role("listitem").filter(has_text="todos")
-    expect(todo.get_by_role("link", name="Only on our devices")).to_be_visible()
-    ann.picture("front")
-    todo.get_by_role("link", name="Always available").click()
     ann.wait_for("running")
     ann.add("One")
     world.share(ann)

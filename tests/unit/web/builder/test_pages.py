@@ -106,5 +106,4 @@ def test_the_front_page_links_to_every_app() -> None:
     other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
     read = Reader(front_page([APP, other], "static/aa/", {}))
     links = [found["href"] for tag, found in read.elements if tag == "a"]
-    apps = [f"{app}/{new}" for app in "xy" for new in ("", "#new-devices", "#new-kept")]
-    assert links == [*apps, "check/", "licences.txt"]
+    assert links == ["x/", "y/", "check/", "licences.txt"]

@@ -10,8 +10,6 @@ from hashlib import sha256
 from importlib import resources
 from typing import Any
 
-from wraft.web._shell.page.urls import NEW
-from wraft.web._shell.ui.messages import KIND_NAMES
 from wraft.web._tools.builder.project import App
 
 PARTS = (
@@ -20,7 +18,6 @@ PARTS = (
     "check.mjs",
     "connection_steps.mjs",
     "dismiss.mjs",
-    "front.mjs",
     "icon-180.png",
     "icon.svg",
     "keep_site.mjs",
@@ -100,7 +97,7 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
         + html.escape(app.title)
         + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
-        + f"</a>{_kind_links(app)}</li>"
+        + "</a></li>"
         for app in apps
     )
     title = apps[0].title if len(apps) == 1 else "Shared apps"
@@ -111,14 +108,6 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         static=html.escape(static),
         apps=entries,
     )
-
-
-def _kind_links(app: App) -> str:
-    """Return a link for each kind of new cluster. `front.mjs` shows them if there are keepers."""
-    links = "".join(
-        f'<a href="{app.name}/#{fragment}">{KIND_NAMES[kind]}</a>' for fragment, kind in NEW.items()
-    )
-    return f'<p class="quiet" data-needs-keepers hidden>New {html.escape(app.noun)}:{links}</p>'
 
 
 def check_page(static: str, imports: Mapping[str, str]) -> str:
