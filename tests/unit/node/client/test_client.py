@@ -53,17 +53,17 @@ async def test_a_client_has_the_calls_of_a_member() -> None:
 
 
 async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
-    async with cluster() as members, members.client() as client:
-        for calls in client, members.members[0].node:
-            puts = [Put("n", str(number)) for number in range(3000)]
-            *revisions, conflict, last = await calls.propose_many(
-                [*puts, Put("n", "new", revision=0), Put("n", "last")]
-            )
-            assert conflict == CONFLICT
-            assert isinstance(last, int)
-            assert revisions == list(range(last - 3000, last))
-            assert await Cluster(calls).get("n") == "last"
-            assert await calls.propose_many([]) == []
+    async with cluster() as members:
+        node = members.members[0].node
+        puts = [Put("n", str(number)) for number in range(3000)]
+        *revisions, conflict, last = await node.propose_many(
+            [*puts, Put("n", "new", revision=0), Put("n", "last")]
+        )
+        assert conflict == CONFLICT
+        assert isinstance(last, int)
+        assert revisions == list(range(last - 3000, last))
+        assert await Cluster(node).get("n") == "last"
+        assert await node.propose_many([]) == []
 
 
 async def test_256_concurrent_writes_are_applied_once_each() -> None:

@@ -114,7 +114,8 @@ async def test_commands_and_queries_raise_the_states_own_refusal(members: Member
             with pytest.raises(SoldOut, match="Only 1000") as raised:
                 await call
             assert raised.value.left == 1000
-        results = await client.propose_many([Tickets.buy(2000), Tickets.buy(1)])
+        batch = client.propose(Tickets.buy(2000)), client.propose(Tickets.buy(1))
+        results = await asyncio.gather(*batch, return_exceptions=True)
         assert (type(results[0]), results[1]) == (SoldOut, 999)
 
 
@@ -199,7 +200,7 @@ async def test_the_blocking_form_works_from_other_threads(members: Members) -> N
             tickets = client.blocking()
             watch = tickets.watch(Tickets.remaining)
             first = next(watch)
-            return [first, *tickets.propose_many([Tickets.buy(1)]), next(watch)]
+            return [first, tickets.propose(Tickets.buy(1)), next(watch)]
 
     assert await asyncio.to_thread(use) == [1000, 999, 999]
 

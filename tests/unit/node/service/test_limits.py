@@ -158,7 +158,7 @@ async def test_an_oversized_message_is_not_decoded() -> None:
 async def test_a_query_for_too_many_keys_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(q, "MAX_ENTRIES", 2)
     async with cluster() as members, members.client() as client:
-        await client.propose_many([Put(key, "") for key in ("a1", "a2", "b")])
+        await Cluster(client).transaction(*(Put(key, "") for key in ("a1", "a2", "b")))
         assert len((await Cluster(client).entries("a")).entries) == 2
         with pytest.raises(TooLarge, match="more than 2 keys have this prefix"):
             await Cluster(client).entries()

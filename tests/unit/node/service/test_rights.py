@@ -409,8 +409,4 @@ async def test_a_refused_call_fails_alone() -> None:
         )
         assert [type(each) for each in results] == [int, *[PermissionDenied] * 8, int]
         assert str(results[1]) == "this token may not write 'config/a': it needs --write"
-        client = ann._connection
-        assert isinstance(client, Client)
-        many = await client.propose_many(c.Put(key, "") for key in ("a", "jobs/a", "b", "jobs/b"))
-        assert [type(each) for each in many] == [PermissionDenied, int, PermissionDenied, int]
         assert await ann.get("jobs/n") == "2"

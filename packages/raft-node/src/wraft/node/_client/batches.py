@@ -2,7 +2,7 @@
 
 import asyncio
 import secrets
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable
 from functools import partial
 from math import inf
 from typing import Final, TypeVar
@@ -57,35 +57,19 @@ class Batches:
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
         now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
         request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
-        outcome = await self._wait(answered, (request,))
+        self._flush_soon()
+        self._set_timer()
+        try:
+            outcome = await answered
+        except asyncio.CancelledError:
+            self._proposals.forget(request)
+            raise
+        if isinstance(outcome, RaftError):
+            raise outcome
         if outcome.status == APPLIED and state_version > self._state_version:
             # The cluster has switched, so such commands may share a batch.
             self._state_version = state_version
         return outcome
-
-    async def propose_many(
-        self,
-        commands: Sequence[bytes],
-        state_version: int,
-        timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> list[Outcome]:
-        """Propose encoded commands in one entry. Raises the errors of `Node.propose_many`."""
-        answered: asyncio.Future[list[Outcome] | RaftError] = self._loop.create_future()
-        now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
-        added = self._proposals.add_many(commands, now, timeout, done, state_version, in_use=in_use)
-        return await self._wait(answered, added)
-
-    async def _wait(self, answered: asyncio.Future[T | RaftError], requests: Iterable[int]) -> T:
-        self._flush_soon()
-        self._set_timer()
-        try:
-            answer = await answered
-        except asyncio.CancelledError:
-            self._proposals.forget(*requests)
-            raise
-        if isinstance(answer, RaftError):
-            raise answer
-        return answer
 
     # --- messages from the member -----------------------------------------------------------------
 

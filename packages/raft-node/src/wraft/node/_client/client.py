@@ -9,10 +9,8 @@ import socket
 import threading
 from collections.abc import (
     AsyncIterator,
-    Awaitable,
     Callable,
     Coroutine,
-    Iterable,
     Iterator,
     Sequence,
 )
@@ -36,7 +34,6 @@ from wraft.core.unstable import (
     Codec,
     Latch,
     NodeThread,
-    Outcome,
     QueryOf,
     active_gevent,
     app_name_of,
@@ -289,38 +286,15 @@ class Client(Generic[S_co]):
         """
         self._require_running()
         data, version = self._encode(command), getattr(command, "state_version", 0)
-        outcome = await self._explained(self._batches.propose(data, version, self._timeout))
-        return self._decode(outcome, command)
-
-    @overload
-    async def propose_many(
-        self, commands: Iterable[Call[S_co, T]], /
-    ) -> list[T | errors.RaftError]: ...
-    @overload
-    async def propose_many(
-        self: _OfApplyState[C, T], commands: Iterable[C], /
-    ) -> list[T | errors.RaftError]: ...
-    async def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
-        """Apply commands in order, and return a result or an error for each.
-
-        See `Node.propose_many`.
-        """
-        self._require_running()
-        listed, encoded = tuple(commands), dict[int, bytes]()
-        results: list[Any] = [None] * len(listed)
-        for place, command in enumerate(listed):
-            try:
-                encoded[place] = self._encode(command)
-            except PermissionDenied as error:
-                results[place] = error
-        version = max((getattr(command, "state_version", 0) for command in listed), default=0)
-        proposing = self._batches.propose_many([*encoded.values()], version, self._timeout)
-        for place, outcome in zip(encoded, await self._explained(proposing), strict=True):
-            try:
-                results[place] = self._decode(outcome, listed[place])
-            except errors.RaftError as error:
-                results[place] = error
-        return results
+        try:
+            outcome = await self._batches.propose(data, version, self._timeout)
+        except (NoLeader, OutcomeUnknown) as error:
+            if self._is_served:
+                raise
+            raise type(error)(f"{error}; no member is connected: {self._error}") from None
+        if outcome.status == FAILED and outcome.data.startswith(_DENIED):
+            raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
+        return self._codec.decode_outcome(outcome, command)
 
     def _encode(self, command: Any) -> bytes:
         """Validate and encode a command, so that a bad one cannot fail its whole batch."""
@@ -330,19 +304,6 @@ class Client(Generic[S_co]):
         access = self._access
         prepared = with_owner(self._caller, command) if access is None else access.prepare(command)
         return data if prepared is command else encode(prepared)
-
-    def _decode(self, outcome: Outcome, command: object) -> Any:
-        if outcome.status == FAILED and outcome.data.startswith(_DENIED):
-            raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
-        return self._codec.decode_outcome(outcome, command)
-
-    async def _explained(self, proposing: Awaitable[T]) -> T:
-        try:
-            return await proposing
-        except (NoLeader, OutcomeUnknown) as error:
-            if self._is_served:
-                raise
-            raise type(error)(f"{error}; no member is connected: {self._error}") from None
 
     # --- queries ----------------------------------------------------------------------------------
 
@@ -601,17 +562,6 @@ class BlockingClient(Generic[S_co]):
     def propose(self, command: Any, /) -> Any:
         """See `Client.propose`."""
         return self._client.call(lambda: self._client.propose(command))
-
-    @overload
-    def propose_many(self, commands: Iterable[Call[S_co, T]], /) -> list[T | errors.RaftError]: ...
-    @overload
-    def propose_many(
-        self: _OfApplyState[C, T], commands: Iterable[C], /
-    ) -> list[T | errors.RaftError]: ...
-    def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
-        """See `Client.propose_many`."""
-        listed = tuple(commands)  # A generator must not run in the client's thread.
-        return self._client.call(lambda: self._client.propose_many(listed))
 
     def read(self, query: QueryOf[S_co, T], /) -> T:
         """See `Client.read`."""
