@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterator
 from concurrent.futures import Future
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from wraft.coordination._client.claims import Lock, TakenItem
 from wraft.coordination._client.cluster import Cluster
@@ -19,20 +19,7 @@ from wraft.coordination._state.store import Entry
 if TYPE_CHECKING:  # Clients should not have to import the Raft implementation.
     from wraft.core import Node
 
-
-class _Block(Protocol):
-    async def acquire(self) -> object: ...
-
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-        /,
-    ) -> None: ...
-
-
-B = TypeVar("B", bound=_Block)
+B = TypeVar("B", bound=Lock | Lease | TakenItem)
 
 
 class BlockingBlock(Generic[B]):
