@@ -54,7 +54,7 @@ def check_connectivity(url: str) -> Iterator[Finding]:
             yield Finding("broker", "It admits members.")
         else:
             yield from _reach_server(url)
-            asyncio.run(_reach_introducer(url))
+            asyncio.run(enter_room(url))
             yield Finding("upgrade", "A WebSocket opens.")
             yield Finding("room", "The introducer answers.")
     except StepFailed as failed:
@@ -73,12 +73,6 @@ def _reach_server(url: str) -> Iterator[Finding]:
         if server.uses_tls:
             check_certificate(server, connection)
             yield Finding("certificate", "It is valid.")
-
-
-async def _reach_introducer(url: str) -> None:
-    room = secrets.token_hex(32)
-    async with await open_websocket(address_for_room(url, room)) as websocket:
-        await enter_room(websocket, room)
 
 
 # --- name, port and certificate -------------------------------------------------------------------
@@ -225,11 +219,13 @@ async def open_websocket(url: str) -> ClientConnection:
         raise StepFailed("upgrade", text, advice) from None
 
 
-async def enter_room(websocket: ClientConnection, room: str) -> None:
-    """Enter a room, as a member does."""
+async def enter_room(url: str) -> None:
+    """Enter a new room, as a member does."""
+    room = secrets.token_hex(32)
     join = {"type": "join", "protocol": PROTOCOL, "room": room, "member": new_member_id()}
+    websocket = await open_websocket(address_for_room(url, room))
     try:
-        async with asyncio.timeout(_ROOM_TIMEOUT):
+        async with websocket, asyncio.timeout(_ROOM_TIMEOUT):
             with suppress(ConnectionClosed):  # after a rejection, which can still be read
                 await websocket.send(msgspec.json.encode(join).decode())
             frame = decode(await websocket.recv())
