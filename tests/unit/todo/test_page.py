@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from todo import actions
-from todo.page import HINT, app, missing_items
+from todo.page import HINT, MAX_ROWS, app, missing_items
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.core import OutcomeUnknown, RaftError
 from wraft.core._config import MAX_PROPOSAL_BYTES
@@ -276,6 +276,52 @@ def test_a_long_list_is_tidied_and_restored_with_few_commands_that_fit(
     assert max(sizes) < MAX_PROPOSAL_BYTES
     assert len(sizes) <= 16
     assert list(room.optimistic_state.todos.items()) == list(todos.items())
+
+
+def fill_up(page: Page, length: int) -> None:
+    """Append numbered items to A, B and C."""
+    page.room.do.restore({str(n): Todo(str(n)) for n in range(3, length)}, {})
+
+
+def test_a_very_long_list_shows_its_end_and_offers_the_rest(ann: Page, ben: Page) -> None:
+    fill_up(ann, MAX_ROWS)
+    assert len(rows(ann)) == MAX_ROWS
+    assert "Show" not in ann.text
+    add(ann, "D")
+    assert items(ann).startswith("B+ C 3 ")
+    assert items(ann).endswith(" D")
+    assert f"Showing {MAX_ROWS} of {MAX_ROWS + 1} items." in ann.text
+    ann.click("Show earlier items")
+    assert items(ann) == f"A {items(ben)}"
+    assert f"Showing {MAX_ROWS + 1} of {MAX_ROWS + 1} items." in ann.text
+    ann.click("Hide earlier items")
+    assert items(ann) == items(ben)
+
+
+def test_items_without_a_row_are_counted_filtered_and_marked(ann: Page) -> None:
+    fill_up(ann, MAX_ROWS + 3)
+    assert f"{MAX_ROWS + 2} items left" in ann.text
+    ann.click("Active")
+    assert f"Showing {MAX_ROWS} of {MAX_ROWS + 2} items." in ann.text
+    ann.click("Completed")
+    assert items(ann) == "B+"
+    assert "Show" not in ann.text
+    ann.go_offline()
+    ann.click("Mark all as complete")
+    assert "0 items left" in ann.text
+    assert len(rows(ann)) == MAX_ROWS
+    ann.click("Clear completed")
+    assert ann.room.optimistic_state.todos == {}
+
+
+def test_a_growing_list_hides_no_text_that_is_refused_or_being_edited(ann: Page, ben: Page) -> None:
+    ann.go_offline()
+    edit(ann, "A", "Mine")
+    lose(ann)
+    begin_edit(ann, "C", "Half")
+    fill_up(ben, MAX_ROWS + 3)
+    assert items(ann).startswith("Mine! C* 3 4 ")
+    assert f"Showing {MAX_ROWS + 2} of {MAX_ROWS + 3} items." in ann.text
 
 
 def paste(page: Page, text: str, typed: str = "") -> Mock:

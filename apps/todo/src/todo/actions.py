@@ -46,6 +46,7 @@ class Window:
     name: str | None = None  # the name of the list, while the user changes it
     edit: Edit | None = None
     undo: list[Undo] = field(default_factory=list)  # the latest last
+    shows_all: bool = False  # even the earlier items of a very long list
     shown: dict[str, Todo] = field(default_factory=dict)  # the items that have a row
     rows: list[h.Element] = field(default_factory=list)
     dragging: bool = False  # `rows` stay as they are, because SortableJS moves their nodes

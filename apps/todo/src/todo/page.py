@@ -14,6 +14,7 @@ from wraft.web import html as h
 
 HINT = "What needs to be done?"
 FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
+MAX_ROWS = 500  # until the user asks for all; 10,000 rows take seconds to draw
 
 text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
 button = partial(h.button, type="button")
@@ -25,8 +26,9 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     todos, notes = unsaved.review(state, room)
     completed = sum(todo.completed for todo in state.todos.values())
     active = len(state.todos) - completed
+    chosen = filtered(todos, notes, room)
     if not window.dragging:
-        window.shown = visible(todos, notes, room)
+        window.shown = visible(chosen, notes, window)
         window.rows = rows(notes, room)
     room.set_title(state.name, (todo.title for todo in todos.values()))
     room.set_activity(window.edit.id if window.edit else "")
@@ -40,6 +42,7 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     )
     items = h.section(
         room.can_write and (toggle_all, h.label("Mark all as complete", for_="toggle-all")),
+        len(chosen) > MAX_ROWS and earlier_items(len(chosen), window),
         h.ul(
             window.rows,
             class_="todo-list",
@@ -110,18 +113,39 @@ def header(room: Room[TodoState]) -> h.Element:
     )
 
 
-def visible(
+def filtered(
     todos: dict[str, Todo], notes: dict[str, Note], room: Room[TodoState]
 ) -> dict[str, Todo]:
     """The items of the chosen filter, the unsaved ones, and the one that is being edited."""
+    if room.route not in {"/active", "/completed"}:
+        return todos
     edit = room.local(Window).edit
-    if room.route in {"/active", "/completed"}:
-        completed, kept = room.route == "/completed", {*notes, edit and edit.id}
-        todos = {id: one for id, one in todos.items() if one.completed == completed or id in kept}
+    completed, kept = room.route == "/completed", {*notes, edit and edit.id}
+    return {id: one for id, one in todos.items() if one.completed == completed or id in kept}
+
+
+def visible(todos: dict[str, Todo], notes: dict[str, Note], window: Window) -> dict[str, Todo]:
+    """The items that get a row: the last ones, the refused ones, and the one being edited."""
+    edit = window.edit
+    if not window.shows_all:
+        ids = list(todos)
+        kept = {edit and edit.id, *(id for id, note in notes.items() if note.error)}
+        earlier = [id for id in ids[:-MAX_ROWS] if id in kept]
+        todos = {id: todos[id] for id in earlier + ids[-MAX_ROWS:]}
     if edit is None or edit.id in todos:
         return todos
     items = list(todos.items())
     return dict([*items[: edit.place], (edit.id, edit.old), *items[edit.place :]])
+
+
+def earlier_items(total: int, window: Window) -> h.Element:
+    """How much of a very long list is shown, and the button that shows or hides the rest."""
+    toggle = partial(setattr, window, "shows_all", not window.shows_all)
+    return h.p(
+        h.span(f"Showing {len(window.shown):,} of {total:,} items."),
+        button(f"{'Hide' if window.shows_all else 'Show'} earlier items", on_click=toggle),
+        class_="earlier",
+    )
 
 
 def rows(notes: dict[str, Note], room: Room[TodoState]) -> list[h.Element]:
