@@ -1,8 +1,8 @@
 """Measures what the length of a todo list costs: `make bench NAME=long_list`.
 
-One window has each list. Each round reloads it, and adds, ticks and deletes items. Times end when
-the browser has painted the result. The main thread's processor time also includes what follows
-within `PAUSE`, and depends less on other work of the machine.
+One window has each list. Each round reloads it, adds an item as soon as the page runs, and then
+adds some more. Todo draws only the end of a long list at first, so the round then shows all rows
+and adds items again. Times end when the browser has painted the saved item.
 """
 
 import argparse
@@ -15,14 +15,15 @@ from tempfile import TemporaryDirectory
 
 from playwright.sync_api import Page, sync_playwright
 
-from benchmarks.startup.visits import browser, main_thread_time, serve, wait_for_cache
+from benchmarks.startup.visits import browser, serve, wait_for_cache
+from todo.page import MAX_ROWS
 from tools.harness.options import whole_number
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
 SHORT = 10
 CHANGES = 5
-"""Items that a round adds, ticks and deletes."""
+"""Items that a round adds and deletes."""
 PAUSE = 200  # milliseconds after each operation, as a person makes
 
 UNTIL = """window.until = async (holds, since) => {
@@ -31,25 +32,34 @@ UNTIL = """window.until = async (holds, since) => {
   return performance.now() - since;
 }"""
 OPEN = "until(() => document.querySelector('[data-raft=running] .todo-list li'), 0)"
-# These two search only the end of the list, because a search of all rows would count as its cost.
+# These search only the end of the list, because a search of all rows would count as its cost.
 SCROLL = "document.querySelector('.main').nextSibling.scrollIntoView()"
-CHANGE = """async (what) => {
+ADD = """(since) => {
   const [list, field] = [".todo-list", ".new-todo"].map((one) => document.querySelector(one));
-  const count = list.parentNode.nextSibling.querySelector(".todo-count");
   const last = () => list.lastChild.lastChild.closest("li");
-  const [row, before, since] = [last(), count.textContent, performance.now()];
-  if (what === "add") {
-    field.value = "One more";
-    field.form.requestSubmit();
-  } else row.querySelector(what === "tick" ? ".toggle" : ".destroy").click();
-  const shown = () => (what === "delete" ? !row.isConnected : count.textContent !== before);
-  return until(() => shown() && !last().matches(".pending"), since);
+  const row = last();
+  since ??= performance.now();
+  field.value = "One more";
+  field.form.requestSubmit();
+  return until(() => last() !== row && !last().matches(".pending"), since);
+}"""
+DELETE = """() => {
+  const row = document.querySelector(".todo-list").lastChild.lastChild.closest("li");
+  row.querySelector(".destroy").click();
+  return until(() => !row.isConnected, 0);
+}"""
+SHOW_ALL = """() => {
+  const [button, since] = [document.querySelector(".earlier button"), performance.now()];
+  button.click();
+  return until(() => button.textContent.startsWith("Hide"), since);
 }"""
 
 
 def measure(site: Path, length: int, rounds: int) -> None:
-    """Print the times with a short list and with one of this length."""
-    taken: dict[str, dict[int, list[float]]] = {}
+    """Print the times with a short list and with one of this length, and their ratios."""
+    first: dict[int, list[float]] = {SHORT: [], length: []}
+    add: dict[int, list[float]] = {SHORT: [], length: []}
+    show_all, add_to_all = [], []
     with (
         serve(site, None) as served,
         sync_playwright() as playwright,
@@ -62,21 +72,41 @@ def measure(site: Path, length: int, rounds: int) -> None:
         for items, link in [*links.items()] * rounds:
             page.goto("about:blank")
             page.goto(link, wait_until="commit")
-            devtools = context.new_cdp_session(page)
-            devtools.send("Performance.enable")
-            used = 0.0
-            for what in ("open", *("add", "tick", "delete") * CHANGES):
-                wall = page.evaluate(OPEN) if what == "open" else page.evaluate(CHANGE, what)
-                page.evaluate(SCROLL)  # The row that changes is in sight in both lists.
-                page.wait_for_timeout(PAUSE)
-                before, used = used, 1000 * main_thread_time(devtools)
-                for name, time in (what, wall), (f"{what}, main thread", used - before):
-                    taken.setdefault(name, {}).setdefault(items, []).append(time)
-            devtools.detach()
-    print(f"{'median, ms':20} {SHORT:6} items {length:6} items  ratio")
-    for what, times in taken.items():
-        short, long = median(times[SHORT]), median(times[length])
-        print(f"{what:20} {short:12.0f} {long:12.0f} {long / short:6.1f}")
+            first[items].append(page.evaluate(f"{OPEN}.then(() => ({ADD})(0))"))
+            _after_pause(page, DELETE)
+            add[items].append(_add_items(page))
+            if items == length:
+                show_all.append(_after_pause(page, SHOW_ALL))
+                add_to_all.append(_add_items(page))
+            page.wait_for_timeout(PAUSE)  # The last deletion is saved.
+    print(f"{'median, ms':32} {SHORT:6} items {length:6} items  ratio (range over {rounds} rounds)")
+    print(f"Only the last {MAX_ROWS} rows drawn, as todo opens:")
+    _print_row("until a first item is saved", first[SHORT], first[length])
+    _print_row("adding an item", add[SHORT], add[length])
+    print('All rows drawn, after "Show earlier items":')
+    print(f"  {'drawing them':43} {median(show_all):12.0f}")
+    _print_row("adding an item", add[SHORT], add_to_all)
+
+
+def _add_items(page: Page) -> float:
+    """Return the median time to add an item. The list keeps its length."""
+    times = []
+    for _ in range(CHANGES):
+        times.append(_after_pause(page, ADD))
+        _after_pause(page, DELETE)
+    return median(times)
+
+
+def _after_pause(page: Page, script: str) -> float:
+    page.evaluate(SCROLL)  # The row that changes is in sight in both lists.
+    page.wait_for_timeout(PAUSE)
+    return float(page.evaluate(script))
+
+
+def _print_row(what: str, short: list[float], long: list[float]) -> None:
+    ratios = [slow / fast for fast, slow in zip(short, long, strict=True)]
+    spread = f"{median(ratios):6.1f} ({min(ratios):.1f} to {max(ratios):.1f})"
+    print(f"  {what:30} {median(short):12.0f} {median(long):12.0f} {spread}")
 
 
 def _create(page: Page, origin: str, items: int) -> str:
@@ -98,7 +128,7 @@ def main(arguments: Sequence[str]) -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(prog="benchmarks.long_list", description=__doc__)
     add = parser.add_argument
-    add("--items", type=whole_number(SHORT + 1), default=5000, help="%(default)s")
+    add("--items", type=whole_number(MAX_ROWS + 1), default=10_000, help="%(default)s")
     add("--rounds", type=whole_number(1), default=5, help="%(default)s")
     add("--site", type=Path, help="a built site with the todo app (default: build one)")
     options = parser.parse_args(arguments)
