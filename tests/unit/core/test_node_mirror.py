@@ -21,6 +21,7 @@ from tests.waiting import eventually
 from wraft.core import Context, Node, Refused, Viewer, command
 from wraft.core.errors import InvalidState, StateFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.unstable import copy_of
 
 Route = Callable[[Node[Careless], Careless], Awaitable[object]]
 
@@ -291,3 +292,20 @@ async def test_a_value_that_no_release_can_convert_names_the_way_out(tmp_path: P
                 await enter(ann, app.save(text))
         async with devices.open("ann", builds.build(deleting, Code(fault=CLEAN))) as ann:
             assert "wraft web release --amend" in str(ann.status().state.error)
+
+
+class Bin(Struct):
+    names: list[str] = []
+
+    @command
+    def restore(self, context: Context, name: str) -> None:
+        self.names.append(name)
+
+    def __deepcopy__(self, memo: object) -> "Bin":
+        raise AssertionError("deepcopy is ten times as slow")
+
+
+def test_a_command_named_restore_does_not_slow_down_copies() -> None:
+    state = Bin(["a"])
+    assert copy_of(state) == state
+    assert copy_of(state).names is not state.names
