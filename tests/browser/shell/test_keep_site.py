@@ -13,6 +13,7 @@ from tests.browser.cluster.window import Window
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
+from wraft.web._tools.builder.serve import _TYPES
 
 pytestmark = pytest.mark.nightly
 
@@ -102,6 +103,22 @@ def test_a_file_that_was_cut_off_is_not_kept(
         page.goto(site.origins[0])
         assert page.evaluate(INSTALL) == "redundant"
         assert page.evaluate("path => caches.match(path).then(Boolean)", path) is False
+
+
+@pytest.mark.both
+def test_a_wrong_content_type_does_not_outlast_the_fault_of_the_host(
+    browser_with_workers: BrowserContext, site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    page = browser_with_workers.new_page()
+    with monkeypatch.context() as patch:
+        for suffix in ".mjs", ".css":
+            patch.setitem(_TYPES, suffix, "application/octet-stream")
+        page.goto(site.origins[0])
+        assert page.evaluate(INSTALL) == "installed"
+        page.evaluate("navigator.serviceWorker.ready.then(() => {})")
+    page.goto(site.url("#overview"), wait_until="commit")
+    wait_for(page, "overview")
+    expect(page.locator("#raft-shell [data-region]").first).to_have_css("display", "contents")
 
 
 def publish(folder: Path, title: str) -> str:

@@ -10,6 +10,7 @@ const scope = registration.scope;
 const name = scope + VERSION;
 const VERSIONED = /^(pyodide|packages|static)\//;
 const IMAGE = /\.(gif|jpe?g|png|svg|webp)$/;
+const TYPES = { css: "text/css", js: "text/javascript", mjs: "text/javascript" };
 
 // Hosts inject scripts into pages and minify them, so a digest would not match. Instead, a page's
 // last element shows that it is complete and has this version.
@@ -40,7 +41,12 @@ async function fetchFile(path) {
       throw Object.assign(new Error(`${scope}${path} was altered`), { altered: path });
     }
   }
-  return response;
+  // The cache would keep a wrong type even after the host is repaired.
+  const type = TYPES[path.split(".").pop()];
+  if (!type) return response;
+  const headers = new Headers(response.headers);
+  headers.set("Content-Type", `${type}; charset=utf-8`);
+  return new Response(response.body, { headers });
 }
 
 // The settings have no digest, so parsing them shows that they are complete.
