@@ -256,6 +256,19 @@ def test_a_command_that_creates_an_attribute_fails_even_without_checks() -> None
     assert vars(game.state) == vars(Game())
 
 
+def test_a_command_named_restore_cannot_create_an_attribute_either() -> None:
+    @dataclass
+    class Bin:
+        count: int = 0
+
+        @command
+        def restore(self, context: Context) -> None:
+            self.latest = 1
+
+    with pytest.raises(CommandFailed, match=r"Bin.latest is not a field"):
+        Replica(Bin(), check_seconds=None).propose(Bin.restore())
+
+
 def test_a_change_outside_a_command_is_found() -> None:
     game = Replica(Game())
     game.propose(Game.sit())
