@@ -18,6 +18,7 @@ from typing import NamedTuple
 from tests.product.world import Element
 
 _BOT = "bot"
+_UNDECIDED = "Connecting…", "Saving…"
 
 
 class BrokenPromise(Exception):
@@ -80,7 +81,7 @@ class _Fact:
     is_at_risk: bool = False
     """Only the holders may have it: after a disaster, or while it is "Saved on this device"."""
     is_described: bool = False
-    """A status bar has said more than "Connecting…", which it draws later than the list."""
+    """A status bar has said more than `_UNDECIDED`. It is drawn later than the list."""
     is_withdrawn: bool = False
     """Somebody who saw it removed it, or its author was shown a refusal."""
     claimed_copies: int = 0
@@ -157,6 +158,11 @@ class Oracle:
             if not (only_pending and person in fact.witnesses):
                 fact.lose_copy(person)
 
+    def on_disk_abandoned(self, contents: str) -> None:
+        """A bot will never return. It counted as a device, and its copy had these contents."""
+        for text, fact in self._facts.items():
+            fact.destroyed_copies += text.partition(":")[0] in contents
+
     def on_killed(self, person: str, seconds: float, *, only_pending: bool) -> None:
         """The device has lost what it put into localStorage in its last `seconds`."""
         self.deletions.clear()
@@ -190,7 +196,7 @@ class Oracle:
                 raise BrokenPromise("private", f"{person} sees {text} under an old link")
             if not fact.is_described or fact.is_at_risk:
                 fact.is_at_risk = "Saved on this device" in page.text_of("saving")
-                fact.is_described |= page.text_of("saving") != "Connecting…"
+                fact.is_described |= not page.text_of("saving").startswith(_UNDECIDED)
             if copies > fact.claimed_copies:
                 fact.claimed_copies, fact.destroyed_copies = copies, 0
             fact.was_saved = True

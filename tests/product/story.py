@@ -112,6 +112,8 @@ class Story:
         await self._operate("start")
         self._ship("correct")
         await self._drive_bot("stop")
+        for disk in self._bot_disks.values():
+            self.oracle.on_disk_abandoned(repr(vars(disk["storage"])))
         for person in self._people.values():
             await person.connect("online")
             await person.do_free(0)
