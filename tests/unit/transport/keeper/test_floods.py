@@ -72,7 +72,10 @@ FLOODS: dict[str, Callable[[], bytes]] = {
 async def flooding(flood: bytes, has_begun: asyncio.Event) -> AsyncIterator[str]:
     """Run a server that repeats these bytes after `has_begun`, and return its address."""
 
+    accepted: list[ServerConnection] = []
+
     async def handle(websocket: ServerConnection) -> None:
+        accepted.append(websocket)
         with suppress(ConnectionClosed, OSError):
             await websocket.send(frames.encode_frame(frames.Challenge(bytes(32))))
             await websocket.recv()
@@ -85,9 +88,12 @@ async def flooding(flood: bytes, has_begun: asyncio.Event) -> AsyncIterator[str]
                 await asyncio.sleep(0.01)
 
     async with serve(handle, "127.0.0.1", 0, compression=None) as server:
-        yield f"ws://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}"
-        for websocket in server.connections:
-            websocket.transport.abort()
+        try:
+            yield f"ws://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}"
+        finally:
+            has_begun.set()
+            for websocket in accepted:
+                websocket.transport.abort()
 
 
 @pytest.mark.slow

@@ -1,0 +1,47 @@
+"""A server can stall the browser's connections by flooding it, but no change is lost."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from typing import TYPE_CHECKING
+
+import pytest
+from anyio.from_thread import start_blocking_portal
+
+from tests.unit.transport.keeper.test_floods import FLOODS, flooding
+
+if TYPE_CHECKING:
+    from tests.browser.cluster.window import Window
+    from tests.browser.site import Site
+    from tools.harness.introducer import IntroducerProcess
+
+pytestmark = pytest.mark.nightly
+
+FLOOD_TIME = 15.0
+"""Seconds; longer than members take to give up a silent connection."""
+
+
+def test_changes_made_during_a_flood_are_applied_after_it(
+    windows: list[Window], site: Site, introducer: IntroducerProcess
+) -> None:
+    first, *others = windows
+    has_begun = asyncio.Event()
+    with (
+        start_blocking_portal() as portal,
+        portal.wrap_async_context_manager(flooding(FLOODS["pings"](), has_begun)) as url,
+    ):
+        site.settings(introducer=introducer.page_url, keepers=[url])
+        first.open("#new-devices")
+        first.wait_for("running")
+        for window in others:
+            window.open(first.fragment)
+        for window in windows:
+            window.wait_for("running")
+            window.expect_fault_tolerance()
+        portal.call(has_begun.set)
+        for title in "milk", "tea":
+            others[0].type(title)
+            time.sleep(FLOOD_TIME / 2)
+    for window in windows:
+        window.expect_titles("milk", "tea")
