@@ -146,13 +146,15 @@ class Codec:
         query: Query[Any, Any] = self.run(_decoder(self.queries[name].call_type).decode, data)
         return query
 
-    def encode_result(self, request: object, result: object) -> bytes:
+    def encode_result(
+        self, request: object, result: object, encode: Callable[[object], bytes] = _encode
+    ) -> bytes:
         """Encode the result of a command or a query.
 
         :raises ValueChanged: it would not arrive unchanged. The message continues "its result"
         """
         try:
-            data = _encode(result)
+            data = encode(result)
         except (TypeError, ValueError, OverflowError) as error:
             raise ValueChanged(f"cannot be encoded: {type(error).__name__}: {error}") from error
         source = getattr(request, "__command__", self)

@@ -181,10 +181,11 @@ class RunQuery(Request[bytes], frozen=True):
             names = ", ".join(queries.codec.queries) or "none"
             raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")
         try:
-            query = _decode_json(method.call_type, self.arguments)
+            query = queries.limit(self.name, lambda: _decode_json(method.call_type, self.arguments))
         except msgspec.MsgspecError as error:
             raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
-        return msgspec.json.encode(method.decode_result(await queries.read(query, self.timeout)))
+        data = await queries.read(query, self.timeout)
+        return queries.limit(self.name, lambda: msgspec.json.encode(method.decode_result(data)))
 
 
 class GetState(Request[bytes], frozen=True):

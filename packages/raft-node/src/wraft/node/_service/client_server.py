@@ -427,10 +427,13 @@ class ServedClient:
         async def respond() -> bytes:
             return encode(await self._handle_request(data, self._guard))
 
+        response = None
         try:
             await self._send_answer(number, await self._budget.run(respond(), self._turns))
         except (RaftError, NodeError, TypeError, ValueError) as error:
-            await self._send_when_possible(_error_response(number, error))
+            response = _error_response(number, error)
+        if response is not None:  # The error's traceback would keep the result in memory.
+            await self._send_when_possible(response)
         if self._is_closing:
             self.close("this member is stopping")
 
@@ -445,18 +448,22 @@ class ServedClient:
                 self._guard.check_query(query)
             return encode(await (connection.wait(query) if ask.wait else connection.query(query)))
 
+        response = None
         try:
             await self._send_answer(ask.number, await self._budget.run(answer(), self._turns))
         except (Stopped, StateFailed) as error:
             self.close(str(error))  # Another member can answer.
         except (RaftError, ValueError) as error:  # ValueError: also an unknown query
-            await self._send_when_possible(_error_response(ask.number, error))
+            response = _error_response(ask.number, error)
+        if response is not None:  # As in `_respond`.
+            await self._send_when_possible(response)
 
     async def _answer_custom(self, node: Node[Any], ask: Ask) -> bytes:
         self._guard.check_whole_state()
         queries = cast("Queries", self._custom)
         try:
-            query = queries.codec.decode_query(ask.method, ask.query)
+            decode = queries.codec.decode_query
+            query = queries.limit(ask.method, lambda: decode(ask.method, ask.query))
         except (KeyError, msgspec.DecodeError) as error:
             raise UnknownQuery(
                 f"the member's program lacks the query {ask.method} with these arguments ({error})"

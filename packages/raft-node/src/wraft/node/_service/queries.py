@@ -12,9 +12,13 @@ import asyncio
 import signal
 import threading
 from collections import Counter
+from collections.abc import Callable
+from contextlib import suppress
 from functools import cached_property
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+import msgspec
 
 from wraft.core import Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged
@@ -22,6 +26,8 @@ from wraft.node._service.messages import digest_of
 
 if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
     from wraft.core import Node
+
+T = TypeVar("T")
 
 MAX_RESULT_BYTES: Final = 16 * 2**20
 
@@ -31,6 +37,8 @@ _INTERVAL_PER_WATCH: Final = 0.003
 """About 20 times as long as it takes to send a result and receive the next request."""
 _PAUSE_FACTOR: Final = 9
 """Rerunning the queries of watches takes at most a tenth of the time."""
+_MAX_PAUSE: Final = 10.0
+"""Seconds. A round that has earned this pause ends, so that no pause long outlasts its cause."""
 
 
 class Queries:
@@ -47,6 +55,8 @@ class Queries:
         self._timer: asyncio.TimerHandle | None = None
         self._results: dict[bytes, bytes] = {}
         """The results in this round by encoded query, until the state changes."""
+        self._result_bytes = 0
+        """At least the size of `_results`."""
         self._is_observing = False
         self._runs = Counter[str]()
 
@@ -59,6 +69,20 @@ class Queries:
         # As its callback, the query would run outside of the caller's `Budget`.
         await self._node.read(lambda _: None, timeout=seconds)
         return self._run(query)
+
+    def limit(self, name: str, work: Callable[[], T]) -> T:
+        """Run a query, or convert its arguments or result. A client chooses what each one costs.
+
+        :raises QueryFailed: it takes too long
+        """
+        try:
+            with self._limit:
+                return work()
+        except _TooSlow:
+            raise QueryFailed(
+                f"{name} was stopped after {self._limit.seconds:g} s, because it blocks the "
+                "member: make it do less, or keep an index in the State"
+            ) from None
 
     async def wait_for_change(self, query: Query[Any, Any], data: bytes, seen: bytes) -> bytes:
         """Return the first result whose digest is not `seen`. It may be slightly stale."""
@@ -74,15 +98,21 @@ class Queries:
             finally:
                 self._unchanged.discard(turn)
                 self._due.discard(turn)
-            started = monotonic()
+            if self._next_round > (started := monotonic()) + _MAX_PAUSE:
+                waiting = self._due
+                continue
+            if self._result_bytes > MAX_RESULT_BYTES:
+                self._results, self._result_bytes = {}, 0
             if (result := self._results.get(data)) is None:
                 result = self._results[data] = self._run(query)
+                self._result_bytes += len(result)
             is_new = digest_of(result) != seen
             self._next_round += _PAUSE_FACTOR * (monotonic() - started)
             if is_new:
                 self._next_round += _INTERVAL_PER_WATCH
                 return result
             waiting = self._unchanged
+            del result  # No `Budget` counts it.
 
     def _on_state(self) -> None:
         self._results.clear()
@@ -112,9 +142,10 @@ class Queries:
         """Run a query. Check runs 1, 2, 4, 8... of each method for changes, which is expensive."""
         name = type(query).__name__
         self._runs[name] += 1
-        result = self._evaluate(query)
+        result = self.limit(name, lambda: self._evaluate(query))
         if self._runs[name].bit_count() == 1 and self._node.undo_changes():
-            result = self._evaluate(query)  # Something else may have made that change.
+            # Something else may have made that change.
+            result = self.limit(name, lambda: self._evaluate(query))
             if self._node.undo_changes():
                 del self._runs[name]
                 raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
@@ -123,26 +154,26 @@ class Queries:
     def _evaluate(self, query: Query[Any, Any]) -> bytes:
         name, state = type(query).__name__, self._node.state
         try:
-            with self._limit:
-                result = self.codec.run(query, state)
+            result = self.codec.run(query, state)
         except RaftError:
             raise  # such as `Refused`
-        except _TooSlow:
-            raise QueryFailed(
-                f"{name} was stopped after {self._limit.seconds:g} s, because it blocks the "
-                "member: make it do less, or keep an index in the State"
-            ) from None
         except (Exception, SystemExit, asyncio.CancelledError) as error:
             raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
         try:
-            data = self.codec.encode_result(query, result)
+            return self.codec.encode_result(query, result, _encode_within_limit)
         except ValueChanged as error:
             raise QueryFailed(f"the result of {name} {error}") from None
-        if len(data) > MAX_RESULT_BYTES:
-            raise TooLarge(
-                f"the result of {name} has {len(data)} bytes, but the limit is {MAX_RESULT_BYTES}"
-            )
-        return data
+        except BufferError:
+            raise TooLarge(f"the result of {name} has more than {MAX_RESULT_BYTES} bytes") from None
+
+
+def _encode_within_limit(result: object) -> bytes:
+    """Encode a result, or raise `BufferError`. One that repeats an object can take gigabytes."""
+    for size in MAX_RESULT_BYTES >> 12, MAX_RESULT_BYTES >> 6, MAX_RESULT_BYTES:
+        with suppress(BufferError), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
+            msgspec.msgpack.Encoder().encode_into(result, buffer)
+            return bytes(buffer)
+    raise BufferError
 
 
 class _TooSlow(BaseException):

@@ -1,0 +1,167 @@
+"""A read-only token cannot turn the ordinary queries of a State against a member."""
+
+import asyncio
+import gc
+import sys
+import tracemalloc
+from collections.abc import AsyncIterator, Iterator
+from typing import Any
+from uuid import UUID
+
+import msgspec
+import pytest
+
+from tests.unit.coordination.client.members import member
+from tests.unit.node.service.test_limits import serve, slow_down
+from tests.waiting import eventually
+from wraft.core import Context, command, query
+from wraft.core._state_machine import codec
+from wraft.node import Rights
+from wraft.node._member.requests import RunQuery
+from wraft.node._service import messages as m
+from wraft.node._service import queries
+from wraft.node._service.client_server import ClientServer
+from wraft.node._service.rights import Caller
+
+TEXT = "x" * 100_000
+LIMIT = 1_000_000
+"""Replaces the limit on the size of a result."""
+
+
+class Library(msgspec.Struct):
+    books: list[str] = msgspec.field(default_factory=lambda: [TEXT])
+
+    @command
+    def add(self, context: Context) -> None:
+        self.books.append("")
+
+    @query
+    def get(self, ids: list[int]) -> list[str]:
+        return [self.books[one] for one in ids]
+
+    @query
+    def first(self, count: int) -> list[str]:
+        return self.books[:count]
+
+    @query
+    def count(self, ids: set[UUID]) -> int:
+        return len(ids)
+
+
+class Reader:
+    """A client with a read-only token, and the link to it."""
+
+    def __init__(self, server: ClientServer, token: str = "eve") -> None:
+        self.received: list[Any] = []
+        self.is_full = False
+        self.served = server.serve(self, Caller(token, "a test", Rights(read=("",))))
+        self.served.on_message(m.encode(m.Hello(token, "Library")))
+        self.received.clear()
+        self._numbers = iter(range(10_000))
+
+    def send(self, message: bytes) -> bool:
+        if not self.is_full:
+            self.received.append(m.decode_from_member(message))
+        return not self.is_full
+
+    def close(self, reason: str) -> None:
+        self.received.append(reason)
+
+    def ask(self, how: str, method: str, seen: object = None, **arguments: object) -> None:
+        number, data = next(self._numbers), m.encode({"type": method, **arguments})
+        digest = m.digest_of(m.encode(seen))
+        message: object = m.Ask(number, data, how == "watch", method, digest)
+        if how == "request":
+            message = m.Call(number, m.encode(RunQuery(method, msgspec.json.encode(arguments), 60)))
+        self.served.on_message(m.encode(message))
+
+
+@pytest.fixture
+async def server(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Any]:
+    monkeypatch.setattr(queries, "MAX_RESULT_BYTES", LIMIT)
+    async with member(Library()) as node:
+        yield serve(node)
+
+
+@pytest.fixture
+def no_collection() -> Iterator[None]:
+    """Interrupting the finalizer of another test's garbage would be reported as a warning."""
+    gc.disable()
+    yield
+    gc.enable()
+
+
+@pytest.fixture
+def traced(server: Any) -> Iterator[None]:
+    tracemalloc.start()
+    yield
+    tracemalloc.stop()
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("traced")
+@pytest.mark.parametrize("how", ["query", "watch", "request"])
+async def test_an_oversized_result_is_never_encoded_in_full(server: Any, how: str) -> None:
+    reader = Reader(server)
+    reader.ask(how, "get", ids=[0] * 500)
+    await eventually(lambda: reader.received)
+    assert reader.received[0].error == "TooLarge"
+    assert tracemalloc.get_traced_memory()[1] < 5 * LIMIT
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("no_collection")
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no timer for processor time")
+@pytest.mark.parametrize("how", ["query", "watch", "request"])
+@pytest.mark.parametrize("part", ["arguments", "result"])
+async def test_the_time_limit_covers_arguments_and_results(
+    server: Any, how: str, part: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(queries.Queries, "_limit", queries._TimeLimit(0.05))
+    reader = Reader(server)
+    if part == "arguments":  # They all have the same hash.
+        reader.ask(how, "count", ids=[UUID(int=n * sys.hash_info.modulus) for n in range(6000)])
+    else:
+        monkeypatch.setattr(codec, "find_difference", lambda *_: any(n < 0 for n in range(10**7)))
+        reader.ask(how, "get", ids=[0])
+    await eventually(lambda: reader.received)
+    assert "was stopped after" in reader.received[0].message
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("traced")
+async def test_waiting_watches_do_not_hold_their_results(server: Any) -> None:
+    reader = Reader(server)
+    for count in range(1, 201):
+        reader.ask("watch", "first", [TEXT], count=count)
+    await eventually(lambda: len(server._queries._unchanged) == 200)
+    assert tracemalloc.get_traced_memory()[0] < 5 * LIMIT
+    reader.served.on_closed()
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("traced")
+@pytest.mark.parametrize("how", ["query", "request"])
+async def test_unread_errors_do_not_hold_their_results(server: Any, how: str) -> None:
+    reader = Reader(server)
+    reader.is_full = True
+    for _ in range(30):
+        reader.ask(how, "get", ids=[0] * 11)
+    await eventually(lambda: len(reader.served._sending._waiters or ()) == 29)
+    assert tracemalloc.get_traced_memory()[0] < 5 * LIMIT
+    reader.served.on_closed()
+
+
+async def test_the_watches_of_a_token_do_not_delay_others_long_after_it_is_gone(
+    server: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(queries, "monotonic", asyncio.get_running_loop().time)
+    slow_down(monkeypatch, queries.Queries, "_run")
+    revoked, other = Reader(server), Reader(server, "ann")
+    for count in range(1, 401):
+        revoked.ask("watch", "first", [TEXT], count=count)
+    await asyncio.sleep(60)
+    revoked.served.dismiss("revoked")
+    other.ask("watch", "first", count=0)
+    await asyncio.sleep(30)
+    assert other.received
