@@ -264,6 +264,22 @@ async def test_a_watch_survives_failover_and_never_goes_back(tmp_path: Path) -> 
 
 
 @pytest.mark.slow
+async def test_a_client_that_hides_a_commands_version_stops_no_older_member() -> None:
+    states = iter([Tickets(), Tickets(), NewTickets()])
+    async with cluster(3, states.__next__) as members:
+        token = await members.members[0].tokens.create(Rights(propose=True))
+        newer = members.members[2].node
+        await members.members[0].node.admin.transfer_leadership(newer.node_id)
+        async with Client(NewTickets, members.addresses[2], token, timeout=60) as client:
+            await client.read(NewTickets.sold)
+            client._batches._state_version = 1  # So it declares none.
+            with pytest.raises(ClusterVersionTooLow):
+                await client.propose(NewTickets.give_back())
+            await client.propose(Tickets.buy(1))
+        await eventually(lambda: all(one.node.state.left == 999 for one in members.members))
+
+
+@pytest.mark.slow
 async def test_old_and_new_clients_work_throughout_a_rolling_update(tmp_path: Path) -> None:
     program: list[type[Tickets]] = [Tickets]
     async with LocalCluster(lambda: program[0](), directory=tmp_path) as servers:  # noqa: PLW0108

@@ -344,6 +344,8 @@ class Driver:
         if batch.state_version <= self.machine.supported_version:  # Or the leader rejects it.
             try:
                 outcomes = self.machine.known_outcomes(batch.data)
+                if (needed := self.machine.later_version_in(batch.data)) > batch.state_version:
+                    batch = Proposed(batch.request, batch.data, needed)  # A client may lie.
             except UnsupportedVersion:
                 client.on_answers([refuse_too_new(self.raft, batch.request)])
                 return
