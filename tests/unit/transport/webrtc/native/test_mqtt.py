@@ -8,6 +8,7 @@ import os
 import signal
 from pathlib import Path
 
+import aiomqtt
 import pytest
 
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
@@ -15,7 +16,9 @@ from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
 from wraft.transport.common.unstable.cipher import seal, unseal
 from wraft.transport.common.unstable.native import NativeCipher
+from wraft.transport.webrtc._mqtt import broker_socket
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc._mqtt.room import RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
@@ -62,6 +65,25 @@ async def test_a_broker_that_allows_only_some_topics(broker: Mosquitto, tmp_path
     await member.close()
     await other.close()
     strict.kill()
+
+
+@pytest.mark.parametrize("size", [100, 3000])
+async def test_a_member_deletes_what_a_stranger_left_in_its_room(
+    broker: Mosquitto, size: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Every member that joins must first download it, so it would outlast the attack."""
+    monkeypatch.setattr(broker_socket, "_MAX_BYTES", 2000)
+    topic = RoomKeys(KEY).all_presences.replace("+", "junk")
+    async with aiomqtt.Client("127.0.0.1", broker.port, transport="websockets") as stranger:
+        await stranger.publish(topic, bytes(size), qos=1, retain=True)
+        await stranger.subscribe(topic)
+        assert (await anext(stranger.messages)).retain
+        member = Member(broker.url)
+        try:
+            async with asyncio.timeout(TIMEOUT):
+                assert not (await anext(stranger.messages)).payload
+        finally:
+            await member.close()
 
 
 async def test_a_broker_that_is_killed_is_reported(broker: Mosquitto) -> None:

@@ -113,9 +113,9 @@ class BrokerSocket:
                 await self._execute(room.on_leaving(), connection, cipher)
 
     def _receive(self, message: Received | None) -> None:
-        if message is None or (
-            len(message.payload) <= _MAX_BYTES and self._events.qsize() < _MAX_WAITING
-        ):
+        if message is not None and len(message.payload) > _MAX_BYTES:
+            message = message._replace(payload=b"forged")  # If it is retained, it must be deleted.
+        if message is None or self._events.qsize() < _MAX_WAITING:
             self._events.put_nowait(message)
 
     async def _next_event(self, deadline: float | None) -> str | Received | None:
