@@ -8,7 +8,7 @@ from decimal import Decimal
 from math import inf
 from pathlib import Path
 from typing import Any, ClassVar
-from unittest.mock import Mock
+from unittest.mock import Mock, patch
 
 import pytest
 from msgspec import Struct
@@ -85,6 +85,13 @@ class NewTickets(Tickets):
     @query
     def sold(self) -> int:
         return 1000 - self.left
+
+
+class NotedTickets(NewTickets):
+    @command(since={"note": 1})
+    def buy(self, context: Context, count: int, note: str = "") -> int:
+        self.left -= count
+        return self.left
 
 
 def client_of(members: Members, token: str = "", state: Any = Tickets) -> Client[Any]:
@@ -264,17 +271,18 @@ async def test_a_watch_survives_failover_and_never_goes_back(tmp_path: Path) -> 
 
 
 @pytest.mark.slow
-async def test_a_client_that_hides_a_commands_version_stops_no_older_member() -> None:
-    states = iter([Tickets(), Tickets(), NewTickets()])
+@pytest.mark.parametrize("sent", [{"type": "give_back"}, {"type": "buy", "count": 1, "note": ""}])
+async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent: object) -> None:
+    states = iter([Tickets(), Tickets(), NotedTickets()])
     async with cluster(3, states.__next__) as members:
         token = await members.members[0].tokens.create(Rights(propose=True))
         newer = members.members[2].node
         await members.members[0].node.admin.transfer_leadership(newer.node_id)
         async with Client(NewTickets, members.addresses[2], token, timeout=60) as client:
             await client.read(NewTickets.sold)
-            client._batches._state_version = 1  # So it declares none.
-            with pytest.raises(ClusterVersionTooLow):
-                await client.propose(NewTickets.give_back())
+            lie = patch.object(client, "_encode", return_value=encode(sent))
+            with lie, pytest.raises(ClusterVersionTooLow):
+                await client.propose(Tickets.buy(1))
             await client.propose(Tickets.buy(1))
         await eventually(lambda: all(one.node.state.left == 999 for one in members.members))
 

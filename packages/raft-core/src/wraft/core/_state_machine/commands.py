@@ -338,8 +338,12 @@ class CommandMethod(Method[P, R]):
         return since if isinstance(since, int) else max(since.values(), default=0)
 
     def _version_of(self, call: Call[Any, R]) -> int:
-        assert not isinstance(self._since, int)  # noqa: S101 - see call_type
-        sent = msgspec.to_builtins(call)
+        return self.version_with(msgspec.to_builtins(call))
+
+    def version_with(self, sent: Mapping[str, object]) -> int:
+        """Return the version that a call needs if its encoding has these fields."""
+        if isinstance(self._since, int):
+            return self._since
         used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)
         return max(used, default=0)
 
