@@ -114,3 +114,16 @@ def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:
         "src/tiny/page.py",
         "src/tiny/tiny.css",
     ]
+
+
+@pytest.mark.parametrize("setting", ['styles = ["{}"]', 'scripts = ["{}"]', 'picture = "{}"'])
+@pytest.mark.parametrize("file", ["src/.hidden", "src/../src/ignored"])
+def test_a_setting_cannot_publish_a_private_file(
+    make_app: MakeApp, setting: str, file: str
+) -> None:
+    folder = make_app(TABLE.partition("styles")[0] + setting.format(file))
+    (folder / "src").mkdir(exist_ok=True)
+    (folder / file).touch()
+    (folder / ".gitignore").write_text("ignored\n")
+    with pytest.raises(BuildError, match="hidden or git-ignored"):
+        read_app(folder)
