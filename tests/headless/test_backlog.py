@@ -46,9 +46,8 @@ async def test_a_long_entry_of_short_commands_is_not_stuck(
             return list(threads.map(call, ("status", "doctor")))
 
     async with Client(Slow, data_directory=member.directory, timeout=TIMEOUT) as client:
-        _, (status, doctor) = await asyncio.gather(
-            client.propose_many([Slow.work()] * count), asyncio.to_thread(ask)
-        )
+        writes = asyncio.gather(*(client.propose(Slow.work()) for _ in range(count)))
+        _, (status, doctor) = await asyncio.gather(writes, asyncio.to_thread(ask))
     assert (status.code, status.error) == (ExitCode.DEGRADED, ""), "it is the only member"
     assert "is running as process" in doctor.out
     assert not member.events("StuckEntry")

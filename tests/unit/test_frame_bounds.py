@@ -56,7 +56,6 @@ OTHER_DECODERS = {
     "wraft.transport.common._decoding": "defines the decoder",
     "wraft.transport.common.unstable.framing": "inside TLS, DTLS or AES-GCM with a member",
     "wraft.transport.webrtc._mqtt.room": "inside AES-GCM",
-    "wraft.transport.webrtc._ice": "the browser's statistics",
     "wraft.transport.tcp._addresses": "a local file",
     "wraft.keeper._copies": "the keeper's database",
 }
