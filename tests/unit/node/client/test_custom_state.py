@@ -213,7 +213,7 @@ async def test_the_blocking_form_works_from_other_threads(members: Members) -> N
 
 
 async def test_idle_watches_run_no_query(members: Members, monkeypatch: pytest.MonkeyPatch) -> None:
-    queries: Any = members.members[0].client_server._queries
+    queries: Any = members.members[0].client_server.queries
     async with client_of(members) as client:
         watches = [client.watch(Tickets.remaining) for _ in range(20)]
         await asyncio.gather(*map(anext, watches))

@@ -153,7 +153,7 @@ class Cluster:
             owner: Any = SimpleNamespace(
                 node=node, command_type=commands.Command, state_reference="", keeper_transport=None
             )
-            server = ClientServer(partial(requests.handle_request, owner))
+            server = owner.client_server = ClientServer(partial(requests.handle_request, owner))
             server.start(node, ())
             self.members.append(Member(node, transport, server))
         await self.check("the start")

@@ -49,7 +49,9 @@ class Connection:
 
 def serve(node: Any) -> ClientServer:
     owner: Any = type("Owner", (), {"node": node})
-    server = ClientServer(lambda data, guard: r.handle_request(owner, data, guard))
+    server = owner.client_server = ClientServer(
+        lambda data, guard: r.handle_request(owner, data, guard)
+    )
     server.start(node, ())
     return server
 

@@ -6,6 +6,7 @@ import sys
 import tracemalloc
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
+from unittest.mock import Mock
 from uuid import UUID
 
 import msgspec
@@ -14,7 +15,7 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.unit.node.service.test_limits import serve, slow_down
 from tests.waiting import eventually
-from wraft.core import Context, command, query
+from wraft.core import Context, Node, command, query
 from wraft.core._state_machine import codec
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery
@@ -134,7 +135,7 @@ async def test_waiting_watches_do_not_hold_their_results(server: Any) -> None:
     reader = Reader(server)
     for count in range(1, 201):
         reader.ask("watch", "first", [TEXT], count=count)
-    await eventually(lambda: len(server._queries._unchanged) == 200)
+    await eventually(lambda: len(server.queries._unchanged) == 200)
     assert tracemalloc.get_traced_memory()[0] < 5 * LIMIT
     reader.served.on_closed()
 
@@ -165,3 +166,15 @@ async def test_the_watches_of_a_token_do_not_delay_others_long_after_it_is_gone(
     other.ask("watch", "first", count=0)
     await asyncio.sleep(30)
     assert other.received
+
+
+@pytest.mark.parametrize("how", ["query", "request"])
+async def test_few_queries_pay_for_a_comparison_of_the_whole_state(
+    server: Any, how: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Node, "undo_changes", compare := Mock(return_value=False))
+    reader = Reader(server)
+    for _ in range(32):
+        reader.ask(how, "first", count=0)
+    await eventually(lambda: len(reader.received) == 32)
+    assert compare.call_count == 6

@@ -80,7 +80,7 @@ class Attacker:
     ) -> None:
         command_type = types_of_apply(node.state)[0]
         owner: Any = SimpleNamespace(node=node, transport=None, command_type=command_type)
-        server = ClientServer(partial(r.handle_request, owner))
+        server = owner.client_server = ClientServer(partial(r.handle_request, owner))
         server.start(node, ())
         self.received: asyncio.Queue[Any] = asyncio.Queue()
         self.served = server.serve(self, Caller(token, "a test", rights))

@@ -48,7 +48,6 @@ from wraft.core.unstable import (
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
 from wraft.node._member.network import IntroducerTransport, for_operator
-from wraft.node._service.queries import Queries
 from wraft.node._service.rights import Caller, Guard, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
 from wraft.transport.common import JsonDecoder, PeerStats
@@ -57,6 +56,7 @@ from wraft.transport.webrtc import IntroducerStatus
 
 if TYPE_CHECKING:
     from wraft.core import Node
+    from wraft.node._service.client_server import ClientServer
 
 Result = TypeVar("Result")
 Seconds = Annotated[float, msgspec.Meta(ge=0)]
@@ -71,6 +71,7 @@ class AnyMember(Protocol):
     """What requests use of a `Member`. A client imports this module, but not the member's code."""
 
     node: Node[Any]
+    client_server: ClientServer
     tokens: Tokens
     transport: Transport
     command_type: Any
@@ -176,7 +177,8 @@ class RunQuery(Request[bytes], frozen=True):
         guard.check_whole_state()
 
     async def run(self, member: AnyMember, _caller: Caller) -> bytes:
-        queries = Queries(member.node)
+        queries = member.client_server.queries
+        assert queries is not None  # noqa: S101 - a member with a node has started its server
         if (method := queries.codec.queries.get(self.name)) is None:
             names = ", ".join(queries.codec.queries) or "none"
             raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")

@@ -103,14 +103,14 @@ class ClientServer:
     def __init__(self, handle: Handle) -> None:
         self.handle = handle
         self._node: Node[Any] | None = None
-        self._queries: Queries | None = None
+        self.queries: Queries | None = None
         self._served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
-        self._node, self._queries = node, Queries(node)
+        self._node, self.queries = node, Queries(node)
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
         gate = _Gate(node, self.serve, self._served)
@@ -126,7 +126,7 @@ class ClientServer:
             connection,
             caller,
             budget,
-            queries=self._queries,
+            queries=self.queries,
             handle=self.handle,
             forget=self._served.discard,
         )
