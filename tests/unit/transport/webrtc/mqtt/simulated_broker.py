@@ -26,16 +26,15 @@ class SimulatedBroker:
         self.loss = 0.0
         self.duplicates = 0.0
         self.inventions = 0.0
-        """How often it repeats an old message, or says that a retained one was deleted."""
+        """How often it repeats an old message, or forges a departure."""
         self.forgets_wills = False
         self.delay = (0.001, 0.001)
         """Unequal delays reorder messages."""
-        self.retained: dict[str, bytes] = {}
         self.connections: list[BrokerConnection] = []
         self.published: list[Publish] = []
 
     def kill(self) -> None:
-        """Kill it. The retained messages survive, and the last wills do not."""
+        """Kill it. It publishes no last wills."""
         self.is_up = False
         connections, self.connections = self.connections, []
         for connection in connections:
@@ -43,8 +42,6 @@ class SimulatedBroker:
 
     def subscribe(self, connection: BrokerConnection) -> None:
         self.connections.append(connection)
-        for topic, payload in self.retained.items():
-            self._deliver(connection, Publish(topic, payload), retained=True)
 
     def end(self, connection: BrokerConnection, last_will: Publish) -> None:
         """A connection ended. Publish its last will."""
@@ -54,10 +51,6 @@ class SimulatedBroker:
                 self.publish(last_will)
 
     def publish(self, message: Publish) -> None:
-        if message.retain and message.payload:
-            self.retained[message.topic] = message.payload
-        elif message.retain:
-            self.retained.pop(message.topic, None)
         self.published.append(message)
         messages = [message]
         if self.rng.random() < self.duplicates:
@@ -67,13 +60,11 @@ class SimulatedBroker:
             messages.append(Publish(old.topic, self.rng.choice([old.payload, b""])))
         for one in messages:
             for connection in self.connections:
-                self._deliver(connection, one, retained=False)
+                self._deliver(connection, one)
 
-    def _deliver(self, connection: BrokerConnection, message: Publish, *, retained: bool) -> None:
+    def _deliver(self, connection: BrokerConnection, message: Publish) -> None:
         if self.rng.random() >= self.loss and connection.has_subscribed(message.topic):
-            self.clock.after(
-                self.rng.uniform(*self.delay), lambda: connection.arrive(message, retained=retained)
-            )
+            self.clock.after(self.rng.uniform(*self.delay), lambda: connection.arrive(message))
 
 
 class BrokerConnection:
@@ -114,12 +105,8 @@ class BrokerConnection:
             for one in filters
         )
 
-    def arrive(self, message: Publish, *, retained: bool) -> None:
-        self._when_awake(
-            lambda room, now: room.on_message(
-                now, message.topic, message.payload, retained=retained
-            )
-        )
+    def arrive(self, message: Publish) -> None:
+        self._when_awake(lambda room, now: room.on_message(now, message.topic, message.payload))
 
     def _when_awake(self, happens: Callable[[BrokerRoom, float], list[Action]]) -> None:
         if self._process.frozen:

@@ -40,13 +40,13 @@ class Room:
             else:
                 self.published.append(action)
 
-    def receive(self, topic: str, message: Message | None, *, retained: bool = False) -> None:
+    def receive(self, topic: str, message: Message | None) -> None:
         data = b"" if message is None else encode(message)
-        self.take(self.room.on_message(self.now, topic, data, retained=retained))
+        self.take(self.room.on_message(self.now, topic, data))
 
-    def find(self, member: str, connection: str = "first", *, retained: bool = False) -> None:
+    def find(self, member: str, connection: str = "first") -> None:
         """Receive the presence of a member."""
-        self.receive(KEYS.presence(member), Message(member, connection), retained=retained)
+        self.receive(KEYS.presence(member), Message(member, connection))
 
     def echo(self) -> None:
         """Receive the member's own presence."""
@@ -71,7 +71,6 @@ class Room:
 def enter() -> Room:
     """Enter the room, in which `TWO` is."""
     room = Room()
-    room.find(TWO, retained=True)
     room.echo()
     room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
     room.reports()
@@ -95,8 +94,6 @@ def test_a_member_with_a_new_connection_has_joined_again() -> None:
     room.find(TWO, "second")
     assert room.reports() == [{"type": "joined", "member": TWO}]
     assert room.messages() == [(KEYS.inbox(TWO), Message(ONE, "own"))]
-    room.find(TWO, "first", retained=True)  # old news
-    assert room.reports() == []
 
 
 def test_a_member_whose_presence_is_deleted_has_left() -> None:
@@ -112,17 +109,17 @@ def test_a_member_whose_own_presence_is_deleted_publishes_it_again() -> None:
     assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))]
 
 
-def test_who_does_not_answer_a_new_member_is_forgotten() -> None:
+def test_a_member_that_answers_after_the_welcome_has_joined() -> None:
     room = Room()
-    room.find(TWO, retained=True)
-    room.find(THREE, retained=True)
+    room.run(5)
     room.echo()
-    room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
-    room.reports()
-    room.messages()
-    room.run(20)
-    assert room.reports() == [{"type": "left", "member": THREE, "reason": "lost"}]
-    assert room.messages() == [(KEYS.presence(THREE), None)]
+    room.run(0.99)
+    assert room.reports() == []
+    room.run(5)
+    assert [report["members"] for report in room.reports()] == [[]]
+    for member in TWO, THREE:
+        room.receive(KEYS.inbox(ONE), Message(member, "first"))
+        assert room.reports() == [{"type": "joined", "member": member}]
 
 
 def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
@@ -137,6 +134,7 @@ def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
     assert second == Message(ONE, "own", body={"n": 1})
     room.run(20)
     assert room.reports() == [{"type": "left", "member": TWO, "reason": "lost"}]
+    assert room.messages() == [(KEYS.presence(TWO), None)]
 
 
 def test_a_later_connection_with_the_same_id_replaces_this_one() -> None:
@@ -152,7 +150,6 @@ def test_a_later_connection_with_the_same_id_replaces_this_one() -> None:
 
 def test_an_earlier_connection_with_the_same_id_replaces_nothing() -> None:
     room = Room()
-    room.find(ONE, "old", retained=True)
     room.find(ONE, "just before")
     room.echo()
     room.run(2)
@@ -162,7 +159,7 @@ def test_an_earlier_connection_with_the_same_id_replaces_nothing() -> None:
 def test_what_is_no_message_is_ignored() -> None:
     room = enter()
     for data in b"{}", b"\xff", b"[" * 5000:
-        room.take(room.room.on_message(0.0, KEYS.inbox(ONE), data, retained=False))
+        room.take(room.room.on_message(0.0, KEYS.inbox(ONE), data))
     assert room.reports() == []
     assert room.messages() == []
 
@@ -173,16 +170,6 @@ def test_a_message_to_another_member_is_ignored() -> None:
         room.receive(topic, Message(TWO, "second", asks=True, body={"n": 1}))
     assert room.reports() == []
     assert room.messages() == []
-
-
-def test_forged_messages_do_not_stay_at_the_broker() -> None:
-    room = enter()
-    room.take(room.room.on_forged(0.0, "other", retained=True))
-    assert room.messages() == [("other", None)]
-    room.take(room.room.on_forged(0.0, "other", retained=False))
-    assert room.messages() == []
-    room.take(room.room.on_forged(0.0, KEYS.presence(ONE), retained=False))
-    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))]
 
 
 def test_a_presence_that_is_deleted_again_and_again_returns_once_a_second() -> None:

@@ -11,6 +11,7 @@ import pytest
 from tests.unit.transport.webrtc.mqtt.simulated_broker import KEYS, MemberAtBroker, SimulatedBroker
 from tests.unit.transport.webrtc.simulated_member import all_connected, check_messages
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
+from wraft.transport.webrtc._mqtt.room import Publish
 
 pytestmark = pytest.mark.slow
 
@@ -37,7 +38,7 @@ def cause_fault(broker: SimulatedBroker, members: list[MemberAtBroker], rng: Ran
         case 4:
             broker.is_up = True
         case 5:
-            broker.retained.clear()
+            broker.publish(Publish(KEYS.presence(member.member), b""))
         case 6:
             member.lose_sockets()
         case 7:
@@ -66,5 +67,4 @@ def test_all_members_are_connected_after_the_faults_and_stay_so(seed: int) -> No
     network.clock.run_for(LIMIT)
     assert all_connected(members)
     check_messages(*members)
-    assert set(broker.retained) == {KEYS.presence(member.member) for member in members}
     assert all("4" * 16 not in member.mesh.stats() for member in members)

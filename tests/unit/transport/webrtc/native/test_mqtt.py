@@ -10,14 +10,15 @@ from pathlib import Path
 
 import aiomqtt
 import pytest
+from websockets.asyncio.server import ServerConnection, serve
+from websockets.typing import Subprotocol
 
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
 from wraft.transport.common.unstable.cipher import seal, unseal
 from wraft.transport.common.unstable.native import NativeCipher
-from wraft.transport.webrtc._mqtt import broker_socket
-from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket, Received
 from wraft.transport.webrtc._mqtt.room import RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
 
@@ -67,21 +68,46 @@ async def test_a_broker_that_allows_only_some_topics(broker: Mosquitto, tmp_path
     strict.kill()
 
 
-@pytest.mark.parametrize("size", [100, 3000])
-async def test_a_member_deletes_what_a_stranger_left_in_its_room(
-    broker: Mosquitto, size: int, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("count, size", [(1, 600_000), (2000, 10)])
+async def test_what_a_stranger_left_in_the_room_never_reaches_a_member(
+    broker: Mosquitto, count: int, size: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Every member that joins must first download it, so it would outlast the attack."""
-    monkeypatch.setattr(broker_socket, "_MAX_BYTES", 2000)
-    topic = RoomKeys(KEY).all_presences.replace("+", "junk")
+    """Downloading it would delay every member that joins, long after the attack."""
+    topics: set[str] = set()
+    receive = BrokerSocket._receive
+
+    def record(socket: BrokerSocket, message: Received | None) -> None:
+        if message is not None:
+            topics.add(message.topic)
+        receive(socket, message)
+
+    monkeypatch.setattr(BrokerSocket, "_receive", record)
+    keys = RoomKeys(KEY)
     async with aiomqtt.Client("127.0.0.1", broker.port, transport="websockets") as stranger:
-        await stranger.publish(topic, bytes(size), qos=1, retain=True)
-        await stranger.subscribe(topic)
-        assert (await anext(stranger.messages)).retain
+        for left in reversed(range(count)):
+            topic = keys.all_presences.replace("+", str(left))
+            await stranger.publish(topic, bytes(size), qos=0 if left else 1, retain=True)
         member = Member(broker.url)
         try:
-            async with asyncio.timeout(TIMEOUT):
-                assert not (await anext(stranger.messages)).payload
+            await member.next("welcome")
+            # The broker also withholds an oversized message that is published now.
+            await stranger.publish(keys.presence("stranger"), bytes(300_000), qos=1)
+            member.send("ping")
+            await member.next("pong")
+        finally:
+            await member.close()
+    assert topics == {keys.presence(ONE), keys.inbox(ONE)}
+
+
+async def test_a_broker_without_mqtt_5_is_refused() -> None:
+    async def refuse(connection: ServerConnection) -> None:
+        await connection.recv()
+        await connection.send(b"\x20\x02\x00\x01")  # CONNACK of 3.1.1: unacceptable version
+
+    async with serve(refuse, "127.0.0.1", 0, subprotocols=[Subprotocol("mqtt")]) as server:
+        member = Member(f"mqtt://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}")
+        try:
+            assert "MQTT 5 is required" in (await member.next("refused"))["message"]
         finally:
             await member.close()
 

@@ -266,10 +266,10 @@ async def enter_room_at_broker(address: str) -> None:
     finally:
         await member.stop()
     if status.state is IntroducerState.REFUSED:
-        advice = "Put the credentials in the address: mqtts://USER:PASSWORD@HOST/mqtt."
+        advice = "Use an MQTT 5 broker, with any credentials as mqtts://USER:PASSWORD@HOST/mqtt."
         raise StepFailed("broker", str(status.error), advice)
     if status.state is not IntroducerState.JOINED:
-        text = "The program listening there is not an MQTT broker that accepts WebSockets."
+        text = "The program listening there is not an MQTT broker with MQTT 5 and WebSockets."
         advice = (
             "Use the port and path of its WebSocket endpoint, often 8083, 8084 or 8884 and /mqtt."
         )

@@ -83,7 +83,7 @@ function openSocket(address) {
 async function enterBroker(address, room, member, receive) {
   const { default: mqtt } = await import("mqtt");
   const { url, username, password, iceServers, prefix } = parseAddress(address);
-  const options = { username, password, reconnectPeriod: 0 };
+  const options = { username, password, protocolVersion: 5, reconnectPeriod: 0 };
   const client = await mqtt.connectAsync(url, options, false);
   client.on("message", (_topic, body) => receive(JSON.parse(body)));
   const topic = (name) => `${prefix}${room}/${name}`;
@@ -166,7 +166,7 @@ async function enterRoomAtBroker(way, receive) {
     way.sockets.push(entered);
     return entered;
   } catch (error) {
-    failed.owner = `The MQTT broker must accept WebSockets at ${socketUrl(way.url)}. ${error.message}`;
+    failed.owner = `The MQTT broker must accept MQTT 5 over WebSockets at ${socketUrl(way.url)}. ${error.message}`;
     throw failed;
   }
 }

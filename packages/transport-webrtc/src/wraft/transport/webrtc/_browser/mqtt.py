@@ -16,7 +16,13 @@ from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
 from wraft.transport.common.unstable.browser import BrowserCipher
-from wraft.transport.webrtc._mqtt.broker_socket import BrokerRejected, BrokerSocket, Received
+from wraft.transport.webrtc._mqtt.broker_socket import (
+    MAX_PACKET_BYTES,
+    BrokerRejected,
+    BrokerSocket,
+    Received,
+    connection_refused,
+)
 from wraft.transport.webrtc._mqtt.room import Publish
 from wraft.transport.webrtc._signalling.addresses import BrokerAddress
 from wraft.transport.webrtc._signalling.frames import SocketOwner
@@ -40,23 +46,24 @@ _load_client: Callable[[], Any] = run_js("""(() => {
   };
 })()""")
 
-_open: Callable[..., Any] = run_js("""(mqtt, address, keepalive, topic, receive) => {
-  const will = { topic, payload: "", qos: 0, retain: true };
+_open: Callable[..., Any] = run_js("""(mqtt, address, keepalive, maxBytes, topic, receive) => {
+  const will = { topic, payload: "", qos: 0 };
   const { url, user, password } = address;
   const login = user ? { username: user, password } : {};
-  const client = mqtt.connect(url, { ...login, keepalive, will, reconnectPeriod: 0 });
+  const version = { protocolVersion: 5, properties: { maximumPacketSize: maxBytes } };
+  const client = mqtt.connect(url, { ...login, ...version, keepalive, will, reconnectPeriod: 0 });
   const opened = new Promise((resolve, reject) => {
     client.on("connect", resolve);
     client.on("error", reject);
     client.on("close", () => reject(new Error("closed")));
   });
   // Pyodide does not know the class of the payload, which MQTT.js has derived from Uint8Array.
-  client.on("message", (name, data, { retain }) => receive(name, new Uint8Array(data), retain));
+  client.on("message", (name, data) => receive(name, new Uint8Array(data)));
   client.on("close", () => receive());
   return {
     opened,
-    subscribe: (topics) => client.subscribeAsync(topics),
-    publish: (name, payload, retain) => client.publish(name, payload, { retain }),
+    subscribe: (topics) => client.subscribeAsync(topics, { qos: 0, rh: 2 }), // no retained messages
+    publish: (name, payload) => client.publish(name, payload),
     close() {
       receive = () => {};
       client.end(true);
@@ -83,7 +90,7 @@ class _BrokerConnection:
             ) from error
 
     async def publish(self, message: Publish) -> None:
-        self._client.publish(message.topic, to_js(message.payload), message.retain)
+        self._client.publish(message.topic, to_js(message.payload))
 
 
 class _Platform:
@@ -106,8 +113,8 @@ class _Platform:
     ) -> AsyncIterator[_BrokerConnection]:
         def on_message(*message: Any) -> None:
             if message:
-                topic, payload, retain = message
-                receive(Received(topic, payload.to_bytes(), retain))
+                topic, payload = message
+                receive(Received(topic, payload.to_bytes()))
             else:
                 receive(None)
 
@@ -119,6 +126,7 @@ class _Platform:
                 mqtt,
                 to_js(login, dict_converter=js.Object.fromEntries),
                 _KEEP_ALIVE,
+                MAX_PACKET_BYTES,
                 last_will.topic,
                 handler,
             )
@@ -138,5 +146,5 @@ def _explain(error: JsException) -> Exception:
     if "specifier" in text or "Module name" in text:
         return BrokerRejected("The import map of this page does not name MQTT.js.")
     if "Connection refused" in text:
-        return BrokerRejected(f"The MQTT broker does not admit this member. {text}")
+        return connection_refused(text)
     return ConnectionError(text)

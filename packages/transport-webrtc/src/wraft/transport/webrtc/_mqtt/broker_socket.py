@@ -23,8 +23,8 @@ _CLOSE_TIMEOUT = 1.0
 
 _MAX_WAITING = 1000
 """Messages of the broker. Others are dropped, so that a hostile one cannot fill the memory."""
-_MAX_BYTES = 262_144
-"""Of a message. Signals are smaller."""
+MAX_PACKET_BYTES = 262_144
+"""The broker is asked not to send larger packets. Signals are smaller."""
 
 _logger = logging.getLogger("wraft.transport.webrtc.mqtt")
 
@@ -113,9 +113,9 @@ class BrokerSocket:
                 await self._execute(room.on_leaving(), connection, cipher)
 
     def _receive(self, message: Received | None) -> None:
-        if message is not None and len(message.payload) > _MAX_BYTES:
-            message = message._replace(payload=b"forged")  # If it is retained, it must be deleted.
-        if message is None or self._events.qsize() < _MAX_WAITING:
+        if message is None or (
+            self._events.qsize() < _MAX_WAITING and len(message.payload) <= MAX_PACKET_BYTES
+        ):
             self._events.put_nowait(message)
 
     async def _next_event(self, deadline: float | None) -> str | Received | None:
@@ -128,14 +128,9 @@ class BrokerSocket:
     ) -> list[Action]:
         if isinstance(event, str):
             return room.on_frame(time.monotonic(), event)
-        data: bytes | None = event.payload
-        if data:
-            opened = await unseal(cipher, [(data, event.topic.encode())])
-            data = None if opened is None else opened[0]
-        now = time.monotonic()
-        if data is None:
-            return room.on_forged(now, event.topic, retained=event.retained)
-        return room.on_message(now, event.topic, data, retained=event.retained)
+        data = event.payload
+        opened = await unseal(cipher, [(data, event.topic.encode())]) if data else [data]
+        return [] if opened is None else room.on_message(time.monotonic(), event.topic, opened[0])
 
     async def _execute(
         self, actions: Iterable[Action], connection: BrokerConnection, cipher: Cipher
@@ -161,19 +156,25 @@ class BrokerRejected(Exception):
     """The broker cannot be used. The message is suitable for users."""
 
 
+def connection_refused(reason: str) -> BrokerRejected:
+    """Explain the reason that a broker gave for refusing a connection."""
+    if "protocol version" in reason.lower():
+        return BrokerRejected("MQTT 5 is required, but the MQTT broker does not support it.")
+    return BrokerRejected(f"The MQTT broker does not admit this member. {reason}")
+
+
 class Received(NamedTuple):
     """A message of the broker."""
 
     topic: str
     payload: bytes
-    retained: bool
 
 
 class BrokerConnection(Protocol):
     """An open connection to a broker."""
 
     async def subscribe(self, topics: Sequence[str]) -> None:
-        """Subscribe to these topics.
+        """Subscribe to these topics, without their retained messages.
 
         :raises BrokerRejected: the broker does not allow it
         """

@@ -3,17 +3,14 @@
 `BrokerRoom` takes the frames that a member sends to an introducer, and returns those that an
 introducer would send. What an introducer knows, the members tell each other:
 
-- Each member keeps a retained message at the broker, its presence. When its connection ends, the
-  broker deletes the presence: that is the member's last will.
-- A joining member receives all presences and publishes its own. Every member that sees it for the
-  first time answers.
-- A member that does not answer is considered gone, and the others delete its leftover presence.
-- A member whose presence was deleted publishes it again, so a wrong suspicion does no harm.
+- A joining member publishes its presence. Every member that sees it for the first time answers.
+- An empty presence is a departure. The broker publishes it as the member's last will, and the
+  others do if the member does not answer.
+- A member that sees its own departure publishes its presence again, so a wrong suspicion or a
+  forged departure does no harm.
 - A later connection with the same member id replaces the earlier one.
 
-Other users of a public broker can see these topics and publish to them. They cannot forge a
-message, but they can replace or delete retained ones, so members restore their own presence and
-delete invalid ones.
+Nothing is retained: other users of a public broker could leave junk that outlasts their attack.
 
 No I/O and no clock. Messages are authenticated before they arrive here.
 """
@@ -43,24 +40,22 @@ _ANSWER_TIMEOUT = 15.0
 _IDLE_TIMEOUT = 15.0
 """After this time without a message, a member is asked whether it is still there."""
 _ALONE_AFTER = 1.0
-"""Seconds that a member waits for answers if it received no presence. Not every broker sends
-retained messages to a filter."""
+"""Seconds that a member waits for answers after the broker has echoed its presence."""
 _REPEAT_AFTER = 300.0
 """Seconds between repeats of this member's presence, in case one was lost."""
 _ASK_AGAIN_AFTER = 15.0
 """Seconds until a member that has found nobody asks again; doubled each time."""
 _RESTORE_PAUSE = 1.0
-"""Seconds between two messages that replace a presence which others delete again and again."""
+"""Seconds between two answers to this member's own departure, which anyone can forge."""
 _MAX_PEERS = 256
 _decode_frame = JsonDecoder(dict[str, Any]).decode
 
 
 class Publish(msgspec.Struct, frozen=True):
-    """Publish a message. With `retain` the broker keeps it; an empty one deletes what it kept."""
+    """Publish a message."""
 
     topic: str
     payload: bytes
-    retain: bool = False
 
 
 class Report(msgspec.Struct, frozen=True):
@@ -110,7 +105,7 @@ class BrokerRoom:
         self._repeat_at: float | None = None
         self._ask_again_after = _ASK_AGAIN_AFTER
         self._restored_at = -_RESTORE_PAUSE
-        """When a deleted presence was published again last."""
+        """When this member last answered its own departure."""
         self._restore_at: float | None = None
         self._is_replaced = False
 
@@ -121,7 +116,7 @@ class BrokerRoom:
     @property
     def last_will(self) -> Publish:
         """What the broker publishes when the connection ends."""
-        return Publish(self._keys.presence(self._member), b"", retain=True)
+        return Publish(self._keys.presence(self._member), b"")
 
     @property
     def deadline(self) -> float | None:
@@ -153,7 +148,7 @@ class BrokerRoom:
         for member, peer in list(self._peers.items()):
             if peer.answer_by is not None and peer.answer_by <= now:
                 actions += self._remove(member, "lost")
-                actions.append(Publish(self._keys.presence(member), b"", retain=True))
+                actions.append(Publish(self._keys.presence(member), b""))
         return actions
 
     def on_frame(self, now: float, text: str) -> list[Action]:
@@ -172,68 +167,57 @@ class BrokerRoom:
                 return [Publish(self._keys.inbox(self._member), b"")]
         return []
 
-    def on_message(self, now: float, topic: str, data: bytes, *, retained: bool) -> list[Action]:
+    def on_message(self, now: float, topic: str, data: bytes) -> list[Action]:
         """Take a message of a topic in `subscriptions`.
 
-        :param data: the decrypted message, or nothing for a ping or a deleted presence
-        :param retained: it was published before this member subscribed
+        :param data: the decrypted message, or nothing for a ping or a departure
         """
         if not data and topic == self._keys.inbox(self._member):
             return [_report(Pong())] if self._has_sent_welcome else []
         if not data:
-            return self._on_deleted(now, topic)
+            return self._on_departure(now, topic)
         message = decode(data)
         if message is None:
             return []
         if topic not in {self._keys.inbox(self._member), self._keys.presence(message.member)}:
             return []  # the broker delivers it to the wrong member
         if message.member == self._member:
-            return self._on_own_message(now, message, retained=retained)
-        return self._on_message_of_peer(now, message, retained=retained)
-
-    def on_forged(self, now: float, topic: str, *, retained: bool) -> list[Action]:
-        """Take a message that could not be decrypted, so no member has sent it."""
-        if topic == self._keys.presence(self._member):
-            return self._restore_presence(now)
-        return [Publish(topic, b"", retain=True)] if retained else []
+            return self._on_own_message(now, message)
+        return self._on_message_of_peer(now, message)
 
     # --------------------------------------------------------------------------------- the members
 
-    def _on_message_of_peer(self, now: float, message: Message, *, retained: bool) -> list[Action]:
+    def _on_message_of_peer(self, now: float, message: Message) -> list[Action]:
         member, known = message.member, self._peers.get(message.member)
-        if (retained and known) or (known is None and len(self._peers) >= _MAX_PEERS):
+        if known is None and len(self._peers) >= _MAX_PEERS:
             return []
         is_new = known is None or known.connection != message.connection
-        answer_by = now + _ANSWER_TIMEOUT if retained else None
-        self._peers[member] = _Peer(message.connection, now, answer_by)
+        self._peers[member] = _Peer(message.connection, now)
         actions: list[Action] = []
-        if self._has_sent_welcome:
-            actions += [_report(Joined(member))] if is_new else []
-        elif not retained:
-            actions.append(self._welcome())  # it answers, so all presences have arrived before
-        if not retained and (is_new or message.asks):
+        if not self._has_sent_welcome:
+            actions.append(self._welcome())  # members that answer later are reported as joined
+        elif is_new:
+            actions.append(_report(Joined(member)))
+        if is_new or message.asks:
             actions.append(self._message_to(member))
         if message.body is not None:
             actions.append(_report(RelayedSignal(member, message.body)))
         return actions
 
-    def _on_own_message(self, now: float, message: Message, *, retained: bool) -> list[Action]:
-        if message.connection == self._connection:
-            if self._has_sent_welcome:
-                return []
-            if self._peers:
-                return [self._welcome()]  # the broker sent their presences before this one
-            self._welcome_at = now + _ALONE_AFTER
-            return []
+    def _on_own_message(self, now: float, message: Message) -> list[Action]:
         has_joined = self._has_sent_welcome or self._welcome_at is not None
-        if retained or not has_joined:
+        if message.connection == self._connection:
+            if not has_joined:
+                self._welcome_at = now + _ALONE_AFTER
+            return []
+        if not has_joined:
             return []  # that connection was there before this one
         # Both would get every signal, and answer it.
         self._is_replaced = True
         text = "This member has reconnected, so this older connection was closed."
         return [_report(Rejection("replaced", text, fatal=True))]
 
-    def _on_deleted(self, now: float, topic: str) -> list[Action]:
+    def _on_departure(self, now: float, topic: str) -> list[Action]:
         if topic == self._keys.presence(self._member):
             return self._restore_presence(now)
         for member in self._peers:
@@ -243,7 +227,7 @@ class BrokerRoom:
 
     def _remove(self, member: str, reason: str) -> list[Action]:
         del self._peers[member]
-        return [_report(Left(member, reason))] if self._has_sent_welcome else []
+        return [_report(Left(member, reason))]
 
     # ------------------------------------------------------------------------------- this member
 
@@ -258,7 +242,7 @@ class BrokerRoom:
         return [self._presence(asks=not self._peers)]
 
     def _restore_presence(self, now: float) -> list[Action]:
-        """Publish the presence again, because the broker does not have it any more."""
+        """Publish the presence again, because the others think that this member has left."""
         if self._is_replaced or self._restore_at is not None:
             return []
         if now < self._restored_at + _RESTORE_PAUSE:
@@ -275,7 +259,7 @@ class BrokerRoom:
         return _report(Welcome(list(self._peers), list(self._ice_servers)))
 
     def _presence(self, *, asks: bool = False) -> Publish:
-        return Publish(self._keys.presence(self._member), self._encode(asks=asks), retain=True)
+        return Publish(self._keys.presence(self._member), self._encode(asks=asks))
 
     def _message_to(self, member: str, *, asks: bool = False, body: Any = None) -> Publish:
         return Publish(self._keys.inbox(member), self._encode(asks=asks, body=body))

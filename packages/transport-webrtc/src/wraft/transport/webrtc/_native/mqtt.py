@@ -11,10 +11,18 @@ from typing import Any
 
 import aiomqtt
 from aiomqtt.exceptions import MqttConnectError
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
+from paho.mqtt.subscribeoptions import SubscribeOptions
 
 from wraft.transport.common.unstable.dialing import loopback_address
 from wraft.transport.common.unstable.native import NativeCipher
-from wraft.transport.webrtc._mqtt.broker_socket import BrokerRejected, Received
+from wraft.transport.webrtc._mqtt.broker_socket import (
+    MAX_PACKET_BYTES,
+    BrokerRejected,
+    Received,
+    connection_refused,
+)
 from wraft.transport.webrtc._mqtt.room import Publish
 from wraft.transport.webrtc._signalling.addresses import BrokerAddress
 
@@ -37,12 +45,13 @@ class _BrokerConnection:
         self._client = client
 
     async def subscribe(self, topics: Sequence[str]) -> None:
-        codes = await self._client.subscribe([(topic, 0) for topic in topics])
+        options = SubscribeOptions(retainHandling=SubscribeOptions.RETAIN_DO_NOT_SEND)
+        codes = await self._client.subscribe([(topic, options) for topic in topics])
         if any(getattr(code, "value", code) >= _FAILED for code in codes):
             raise BrokerRejected("The MQTT broker does not allow this user to subscribe to topics.")
 
     async def publish(self, message: Publish) -> None:
-        await self._client.publish(message.topic, message.payload, retain=message.retain)
+        await self._client.publish(message.topic, message.payload)
 
 
 class NativePlatform:
@@ -60,12 +69,16 @@ class NativePlatform:
     ) -> AsyncIterator[_BrokerConnection]:
         # A certificate is for a name.
         loopback = None if address.uses_tls else loopback_address(address.url)
+        properties = Properties(PacketTypes.CONNECT)  # type: ignore[no-untyped-call]
+        properties.MaximumPacketSize = MAX_PACKET_BYTES
         client = aiomqtt.Client(
             loopback or address.host,
             address.port,
+            protocol=aiomqtt.ProtocolVersion.V5,
+            properties=properties,
             username=address.user,
             password=address.password,
-            will=aiomqtt.Will(last_will.topic, last_will.payload, retain=last_will.retain),
+            will=aiomqtt.Will(last_will.topic, last_will.payload),
             keepalive=_KEEP_ALIVE,
             max_queued_incoming_messages=_MAX_WAITING,
             logger=_logger,
@@ -87,9 +100,7 @@ class NativePlatform:
                 reader.cancel()
                 await asyncio.wait({reader})
         except MqttConnectError as error:
-            raise BrokerRejected(
-                f"The MQTT broker does not admit this member. Connection refused: {error.rc}"
-            ) from error
+            raise connection_refused(f"Connection refused: {error.rc}") from error
         except aiomqtt.MqttError as error:
             raise ConnectionError(str(error)) from error
         finally:
@@ -123,6 +134,6 @@ def _close(client: aiomqtt.Client) -> None:
 async def _read(client: aiomqtt.Client, receive: Callable[[Received | None], None]) -> None:
     try:
         async for message in client.messages:
-            receive(Received(str(message.topic), bytes(message.payload), message.retain))
+            receive(Received(str(message.topic), bytes(message.payload)))
     except aiomqtt.MqttError:
         receive(None)
