@@ -94,13 +94,13 @@ def test_every_dotted_name_and_path_of_ours_resolves() -> None:
     others = {*loggers, "wraft.storage", "wraft.transport"}
     missing: list[tuple[str, str]] = []
     for file, text in texts.items():
-        dotted = re.findall(r"(?<![\w./-])wraft(?:\.\w+)++(?!\{)", text)
+        dotted = re.findall(r"(?<![\w./-])wraft(?>(?:\.\w+)+)(?!\{)", text)
         unknown = filterfalse(resolves, {*dotted, *imports(text)} - others)
         missing += [(file, name) for name in unknown if not re.match(NOT_MODULES, name)]
         if file.startswith(INVENTS_PATHS):
             continue
         paths = re.findall(
-            r"\bpackages/[\w-]+/(?:src|README|pyproject)(?:[/.][\w-]+)*+(?![*{])", text
+            r"\bpackages/[\w-]+/(?:src|README|pyproject)(?>(?:[/.][\w-]+)*)(?![*{])", text
         )
         inner = re.findall(r"(?<![\w/-])wraft/\w+/[\w/]+\.(?:py|m?js|css)\b", text)
         paths += [f"packages/*/src/{path}" for path in inner]

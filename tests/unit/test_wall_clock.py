@@ -27,8 +27,6 @@ ALLOWED = {
     "web/_static/check.mjs": "the date of a report",
     "web/_static/last_view.js": "the time of the last view, as text",
     "web/_shell/storage/cluster_store.py": "the expiry of a backup of local storage",
-    "transport/tcp/_client.py": "compares clocks for a person",
-    "transport/tcp/_mesh.py": "tells its clock to the one above",
 }
 
 

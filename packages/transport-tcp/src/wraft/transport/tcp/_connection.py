@@ -128,7 +128,8 @@ class TlsConnection(asyncio.Protocol):
     def close(self) -> None:
         """Flush, close, and stop reporting events. Idempotent."""
         self._end()
-        self._transport.close()
+        if not self._transport.is_closing():  # In Python 3.11.2, `abort` fails after a second call.
+            self._transport.close()
         if self._closing is None and self.buffered():
             # The kernel would wait forever for a suspended peer.
             loop = asyncio.get_running_loop()
