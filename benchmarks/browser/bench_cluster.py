@@ -215,7 +215,6 @@ class BenchCluster:
             "seconds": seconds,
             "warm_up": 0.0,
             "reads": load.reads,
-            "batch": load.batch if load.bulk else 1,
         }
         page = self.page(follower=load.follower)
         text: str = await page.evaluate(

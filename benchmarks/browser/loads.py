@@ -33,14 +33,12 @@ class Load(Struct, frozen=True):
     follower: bool = False
     reads: float = 0.0
     """The share of operations that are reads, 0 to 1."""
-    bulk: bool = False
-    """Ours proposes each `batch` in one call."""
     setup: Setup = LOCAL_STORAGE
 
     @property
     def has_limit(self) -> bool:
-        """Whether the limit can run it. It has no reads or keeper, and always sends in bulk."""
-        return not self.reads and not self.bulk and self.setup != KEEPER
+        """Whether the limit can run it. It has no reads or keeper."""
+        return not self.reads and self.setup != KEEPER
 
     @property
     def batch(self) -> int:
@@ -54,7 +52,6 @@ ONE_MIXED: Final = Load("one, half reads", 1, reads=0.5)
 MANY_WRITES: Final = Load("256, leader", MANY)
 MANY_FOLLOWER: Final = Load("256, follower", MANY, follower=True)
 MANY_MIXED: Final = Load("256, half reads", MANY, reads=0.5)
-MANY_IN_BULK: Final = Load("256, propose_many", MANY, bulk=True)
 ONE_DISK: Final = Load("one, IndexedDB", 1, setup=INDEXED_DB)
 MANY_DISK: Final = Load("256, IndexedDB", MANY, setup=INDEXED_DB)
 ONE_KEPT: Final = Load("one, keeper", 1, setup=KEEPER)
@@ -62,5 +59,5 @@ MANY_KEPT: Final = Load("256, keeper", MANY, setup=KEEPER)
 
 LOADS: Final = (
     *(ONE, ONE_FOLLOWER, ONE_MIXED, ONE_DISK, ONE_KEPT),
-    *(MANY_WRITES, MANY_IN_BULK, MANY_FOLLOWER, MANY_MIXED, MANY_DISK, MANY_KEPT),
+    *(MANY_WRITES, MANY_FOLLOWER, MANY_MIXED, MANY_DISK, MANY_KEPT),
 )

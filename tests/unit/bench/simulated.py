@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import heapq
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import Any
 
 from bench.load.generator import Load
@@ -94,14 +94,6 @@ class Cluster:
         assert timeout is not None
         self.commands.append(command)
         self._call(lambda: self._put(command), done)
-
-    def submit_many(
-        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
-    ) -> None:
-        assert timeout is not None
-        listed = list(commands)
-        self.commands += listed
-        self._call(lambda: [self._put(command) for command in listed], done)
 
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         assert timeout is not None

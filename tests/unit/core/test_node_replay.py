@@ -259,7 +259,7 @@ async def test_a_replay_is_checked_after_a_crash_under_constant_load() -> None:
         storage.append = slowly  # type: ignore[assignment]  # So some entry is always unapplied.
         for number in range(100):
             await asyncio.sleep(0.1)
-            ann.submit_many([Expenses.save("Tea", 26 if number == 50 else 2026)], lambda _: None)
+            ann.submit(Expenses.save("Tea", 26 if number == 50 else 2026), lambda _: None)
         ann.halt(Stopped("killed"))
         del storage.append
     log = (await site.stored()).entries

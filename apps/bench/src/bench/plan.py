@@ -46,8 +46,6 @@ class Plan(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Closed loop: stop after this many operations, or after `seconds`. 0 means no limit."""
     timeout: float = 10.0
     """Seconds after which an operation without an answer fails."""
-    batch: int = 1
-    """Writes for each call of `submit_many`; 1: `submit`. It must divide `outstanding`."""
 
     def __post_init__(self) -> None:
         if self.loop not in {"closed", "open"}:
@@ -60,13 +58,6 @@ class Plan(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
         _check("reads", self.reads, 0, 1)
         _check_int("iterations", self.iterations, 0, 1_000_000_000)
         _check("timeout", self.timeout, 0.1, 600)
-        _check_int("batch", self.batch, 1, self.outstanding)
-        is_plain = self.loop == "closed" and not self.reads and not self.iterations
-        if self.batch > 1 and (self.outstanding % self.batch or not is_plain):
-            raise InvalidPlan(
-                f"batch must be 1, not {self.batch}: a larger one must divide outstanding, and "
-                "needs the closed loop without reads and iterations"
-            )
         if self.iterations and self.loop == "open":
             raise InvalidPlan(
                 f"iterations must be 0 in the open loop, not {self.iterations}: "

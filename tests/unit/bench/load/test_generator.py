@@ -42,14 +42,6 @@ def test_reads_have_their_share_of_the_operations(share: float, least: float, mo
     assert measured.acknowledged == pytest.approx(10_000, rel=0.01)
 
 
-def test_writes_in_batches_take_one_call_for_each_batch() -> None:
-    run = SimulatedRun(outstanding=256, batch=128, seconds=0.2)
-    load = run.run()
-    assert load.started == run.cluster.state.writes == pytest.approx(10_240, rel=0.05)
-    assert run.cluster.calls == -(-load.started // 128)
-    assert load.outstanding == 0
-
-
 # --- iterations ----------------------------------------------------------------------------------
 
 

@@ -13,7 +13,7 @@ measurement ends. Their replies count for the linearizability check, but not for
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
@@ -23,7 +23,7 @@ from bench.measurement.histogram import Histogram
 from bench.measurement.history import History, Operation, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
 from bench.state import KEYS, BenchState, value_length
-from wraft.core import Call, CommandFailed, NoLeader, Overloaded, RaftError, Stopped, TooLarge
+from wraft.core import CommandFailed, NoLeader, Overloaded, RaftError, Stopped, TooLarge
 from wraft.core.errors import InvariantBroken, StateFailed, StorageFailed
 
 SLICE: Final = 0.016
@@ -55,11 +55,6 @@ class Target(Protocol):
         self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
     ) -> None:
         """Replicate `command`; call `done` with the result or the `RaftError`."""
-
-    def submit_many(
-        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
-    ) -> None:
-        """Replicate `commands`; call `done` with a list of answers, or with one `RaftError`."""
 
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         """Read linearizably; call `done` with the state or the `RaftError`."""
@@ -126,8 +121,6 @@ class Load:
         self._slots = [_Slot(self._on_answer) for _ in range(count)]
         self._idle = self._slots[::-1]
         self._paused: list[_Slot] = []  # after a failure
-        self._batch_size = plan.batch
-        self._batch: dict[_Slot, Call[BenchState, int]] = {}  # started, but not yet submitted
         self._starting = False
         self._turn_requested = False
         self._slice_ends = 0.0
@@ -184,8 +177,6 @@ class Load:
             self._warm_up_operations = self.started
             return
         self._chained = False
-        if self._batch:
-            self._scheduler.call_soon(self._submit_batch)
         if self.outstanding:
             self._scheduler.call_later(DRAIN, self._end)
         else:
@@ -288,28 +279,9 @@ class Load:
             else:
                 slot.value = value = f"{number:012x}{self._tail}"
                 put = BenchState.put(number % KEYS, value)
-                if self._batch_size == 1:
-                    self._target.submit(put, slot.answered, timeout=self._timeout)
-                else:
-                    self._batch[slot] = put
-                    if len(self._batch) == self._batch_size:
-                        self._submit_batch()
+                self._target.submit(put, slot.answered, timeout=self._timeout)
         except RaftError as error:
             slot.answered(error)
-
-    def _submit_batch(self) -> None:
-        batch, self._batch = self._batch, {}
-
-        def done(answers: list[Any] | RaftError) -> None:
-            if isinstance(answers, RaftError):
-                answers = [answers] * len(batch)
-            for slot, answer in zip(batch, answers, strict=True):
-                self._on_answer(slot, answer)
-
-        try:
-            self._target.submit_many(batch.values(), done, timeout=self._timeout)
-        except RaftError as error:
-            done(error)
 
     # --- answers -------------------------------------------------------------------------------
 

@@ -225,11 +225,6 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         the sender is the member rather than the person. Raises like `wraft.core.Node.submit`.
         """
 
-    def submit_many(
-        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
-    ) -> None:
-        """Like `submit`, for several commands in order. See `wraft.core.Node.submit_many`."""
-
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         """Perform a linearizable read, and call `done` with the state or a `RaftError`.
 

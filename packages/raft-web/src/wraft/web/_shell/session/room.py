@@ -124,7 +124,6 @@ class MemberRoom(BaseRoom):
         self.pending = PendingChanges(document, lambda: node.queued)
         self.discard: Callable[..., None] = node.discard
         self.submit = node.submit  # no method in between: it is called very often
-        self.submit_many = node.submit_many
         self.submit_read = node.submit_read
         self.observe_events = node.observe_events
 
