@@ -6,6 +6,7 @@ import io
 import logging
 import os
 import random
+import runpy
 import secrets
 import sys
 import threading
@@ -18,6 +19,7 @@ from dataclasses import dataclass, field, make_dataclass
 from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
 from functools import cache, cached_property
+from pathlib import Path
 from queue import SimpleQueue
 from time import time as imported_time
 from typing import Any, ClassVar
@@ -28,6 +30,7 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.test_context import Large
 from wraft.core import Context, Refused, command
+from wraft.core._determinism import StateChecks
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError
 from wraft.core.unstable import check_migrate
 from wraft.testing import Replica, check_state
@@ -579,3 +582,51 @@ def test_an_attribute_that_a_snapshot_loses_is_named_once() -> None:
     with pytest.raises(NondeterminismError, match=r"Forgetful\.total is 1, but 0 after a snapshot"):
         forgetful.propose(1)
     forgetful.propose(0)
+
+
+def test_a_node_reports_a_change_to_its_shared_state() -> None:
+    errors: list[NondeterminismError] = []
+    checks, till = StateChecks(errors.append), Till()
+    checks.machine(till, is_shared=True)
+    till.prices[1] = 5
+    checks.check_unchanged()
+    assert till.prices == {}
+    assert ["changed outside a command" in str(error) for error in errors] == [True]
+
+
+def test_a_command_must_not_fail_on_only_some_members() -> None:
+    runs: list[None] = []
+
+    class Once(Struct):
+        rollback: ClassVar[bool] = False
+
+        def apply(self, command: int, context: Context) -> None:
+            runs.append(None)
+            if len(runs) > 1:
+                raise MemoryError
+
+    with pytest.raises(NondeterminismError, match="on a member that applies the same command"):
+        Replica(Once()).propose(1)
+
+
+def test_a_migration_is_checked_even_if_its_file_has_changed(tmp_path: Path) -> None:
+    file = tmp_path / "edited.py"
+    file.write_text("class Edited:\n    def migrate(data, version):\n        return sorted(data)\n")
+    edited = runpy.run_path(str(file))["Edited"]
+    file.write_text("class Edited(\n")
+    assert check_migrate(edited, set(NAMES), 0) is None
+
+
+def test_a_mistake_is_reported_once_although_the_shared_state_ran_the_command_too() -> None:
+    class Stamp(Struct):
+        code: str = ""
+
+        def apply(self, command: int, context: Context) -> None:
+            self.code = uuid.uuid4().hex
+
+    errors: list[NondeterminismError] = []
+    checks, replica = StateChecks(errors.append), Replica(Stamp())
+    replica.machine = checks.machine(Stamp(), is_shared=True)
+    replica.propose(1)
+    checks.check_unchanged()
+    assert len(errors) == 1

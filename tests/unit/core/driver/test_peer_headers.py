@@ -135,3 +135,9 @@ def test_the_last_of_several_headers_before_a_step_counts() -> None:
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)), able)
     assert rig.state.items == {"k": "v"}
     assert rig.raft.headers["b"] == able
+
+
+def test_a_term_of_another_generation_than_the_header_says_is_dropped() -> None:
+    rig = clustered()
+    rig.deliver("b", append(2**60, 1, 1), Header("c1"))
+    assert (rig.raft.term, rig.driver.dropped.count) == (1, 1)

@@ -15,7 +15,7 @@ import pytest
 from msgspec import UNSET, Struct, UnsetType, defstruct
 
 from wraft.core import Context, command
-from wraft.core._state_machine.digest import digest_of
+from wraft.core._state_machine.digest import digest_of, encode_canonical
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 
@@ -206,3 +206,12 @@ def test_a_new_field_in_a_union_leaves_the_others_compared(
 )
 def test_a_field_whose_type_has_changed_may_be_migrated(old: Any, new: Any) -> None:
     assert not differing_parts(old, new)
+
+
+def test_equal_dataclasses_have_one_encoding() -> None:
+    @dataclass
+    class Scores:
+        points: set[float]
+
+    assert encode_canonical(Scores({0, 8})) == encode_canonical(Scores({8.0, 0.0}))
+    assert encode_canonical(Scores({0, 8})) != encode_canonical(Scores({0, 9}))

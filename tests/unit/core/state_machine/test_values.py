@@ -30,6 +30,7 @@ from msgspec import Struct, field
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
 from tests.unit.core.test_node_replay import Site
 from wraft.core import Context, Refused, command
+from wraft.core._state_machine.values import difference
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, OutcomeUnknown
 from wraft.testing import Replica
 
@@ -405,3 +406,9 @@ def test_a_caught_refusal_that_leaves_a_change_behind_is_reported() -> None:
     bank.propose(Bank.try_to_pay(-1, checks_first=True))
     with pytest.raises(NondeterminismError, match="pay changed the state and then raised"):
         bank.propose(Bank.try_to_pay(-1, checks_first=False))
+
+
+def test_the_items_of_unequal_sets_are_paired_to_name_the_one_that_differs() -> None:
+    assert (
+        difference({(1, 1), (2, 3)}, {(2, 4), (1, 1)}, "cells") == "an item of cells[1] is 3, but 4"
+    )

@@ -15,6 +15,7 @@ from wraft.core._wire.codec import (
     EMPTY_HEADER,
     decode_any_message,
     decode_header,
+    decode_keeper_message,
     decode_message,
     encode_header,
     encode_message,
@@ -187,3 +188,15 @@ def test_an_unreadable_header_is_an_error(
 ) -> None:
     with pytest.raises(error, match=reason):
         decode_header(payload)
+
+
+def test_a_keeper_accepts_a_large_message_only_if_it_concerns_the_log() -> None:
+    small, large = (Datagrams((Datagram(bytes(size)),)) for size in (1, 2000))
+    assert decode_keeper_message(encode_message(small)) == small
+    with pytest.raises(MalformedMessage, match="is invalid"):
+        decode_keeper_message(encode_message(large))
+
+
+def test_a_cluster_id_must_fit_into_the_header_of_a_new_member() -> None:
+    with pytest.raises(MalformedMessage, match="cluster id that is too long"):
+        decode_header(encode_header(Header("é" * 81)))
