@@ -117,7 +117,7 @@ def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:
 
 
 @pytest.mark.parametrize("setting", ['styles = ["{}"]', 'scripts = ["{}"]', 'picture = "{}"'])
-@pytest.mark.parametrize("file", ["src/.hidden", "src/../src/ignored"])
+@pytest.mark.parametrize("file", ["src/.hidden", "src/../src/ignored", "../tiny/src/.hidden"])
 def test_a_setting_cannot_publish_a_private_file(
     make_app: MakeApp, setting: str, file: str
 ) -> None:

@@ -491,3 +491,12 @@ def test_the_page_must_get_each_release_and_what_it_imports(
         project.run()
     with pytest.raises(BuildError, match=r"r2.* imports pytest: keep it"):
         check()
+
+
+def test_a_release_does_not_copy_an_ignored_module(project: Project) -> None:
+    """git would not ignore the copy, so builds would publish it."""
+    (project.package / "local.py").write_text("KEY = 'SECRET'\n")
+    (project.folder / ".gitignore").write_text("src/store/local.py\n")
+    optional = "try:\n    from store.local import KEY\nexcept ImportError:\n    KEY = ''\n\n"
+    project.edit({"class Item": f"{optional}class Item"}, "state.py")
+    assert "git-ignored" in project.refusal()

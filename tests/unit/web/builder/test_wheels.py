@@ -199,6 +199,20 @@ def test_hidden_and_ignored_files_are_left_out(
     assert not any(b"SECRET" in data or b"local.py" in data for data in files.values())
 
 
+def test_an_ignored_file_is_left_out_wherever_the_wheel_puts_it(
+    build: Build, make_app: MakeApp
+) -> None:
+    app = make_app(pyproject=ALONE.replace('"src/tiny"', '"src/python/tiny"'))
+    (app / "src/python").mkdir()
+    package = (app / "src/tiny").rename(app / "src/python/tiny")
+    (package / ".gitignore").write_text("local.py\n*.old\n")
+    (package / "local.py").write_text("SECRET = 1")
+    shutil.copy(package / "page.py", package / "page.old")
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert "tiny/page.py" in wheel.namelist()
+        assert "tiny/local.py" not in wheel.namelist()
+
+
 def test_a_link_does_not_publish_a_hidden_or_ignored_file(build: Build, make_app: MakeApp) -> None:
     app = make_app(pyproject=ALONE)
     package = app / "src/tiny"

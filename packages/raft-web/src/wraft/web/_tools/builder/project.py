@@ -112,7 +112,7 @@ def read_app(folder: Path) -> App:
             'files, so it must be outside src, as in view = "view/main.js"'
         )
     for file in filter(None, (*table.styles, *table.scripts, table.picture, table.view_source)):
-        if private_in(folder)(folder / os.path.normpath(file)):
+        if private_in(folder)(folder / os.path.relpath(folder / file, folder)):
             raise BuildError(f"{folder / file} is hidden or git-ignored, so it cannot be published")
     states = project.get("entry-points", {}).get("wraft.states", {})
     return App(

@@ -34,7 +34,7 @@ from wraft.core.unstable import (
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.history import add_release, release_command, write_files
 from wraft.web._tools.builder.migration import Loaded, check_migration
-from wraft.web._tools.builder.project import App
+from wraft.web._tools.builder.project import App, private_in
 
 _HEADER: Final = """\
 # Written by `wraft web release`. Commit this file and do not edit it: stored data depends on it.
@@ -150,6 +150,8 @@ def _check_state(state: Any) -> None:
 
 def _check_code(files: Mapping[str, str], package: Path) -> None:
     """Reject code that would behave differently in the copy, or import code that is not copied."""
+    for file in filter(private_in(package.parents[1]), map(package.parent.joinpath, files)):
+        raise BuildError(f"The State imports {file}, which is git-ignored and must stay private")
     for path, text in files.items():
         for name in re.findall(r"^ *(?:from|import) (\w+)", text, re.MULTILINE):
             if (package.parent / name).is_dir() or (package.parent / f"{name}.py").is_file():

@@ -263,7 +263,10 @@ class Wheelhouse:
                 next(one for one in root.iterdir() if ".dist-info" in one.name)
             )
             packed = _files(found)
+            # A build backend may change the path of a file, so its content counts too.
+            secrets = {one.read_bytes() for one in files_of(place)} - {b"", *files.values()}
             private = [one for one in packed if is_hidden(one) or is_private(place / "src" / one)]
+            private += [one for one in packed if packed[one] in secrets and one not in private]
             if private:
                 self._pyodide.say(f"leaving out hidden or git-ignored files: {', '.join(private)}")
                 wheel.unlink()
