@@ -7,20 +7,25 @@ import gc
 import os
 import signal
 from pathlib import Path
+from typing import Any
 
 import aiomqtt
 import pytest
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
 from websockets.asyncio.server import ServerConnection, serve
 from websockets.typing import Subprotocol
 
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
+from tests.waiting import eventually
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
 from wraft.transport.common.unstable.cipher import seal, unseal
 from wraft.transport.common.unstable.native import NativeCipher
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket, Received
-from wraft.transport.webrtc._mqtt.room import RoomKeys
+from wraft.transport.webrtc._mqtt.room import Publish, RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
+from wraft.transport.webrtc._signalling.addresses import parse_broker_address
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -97,6 +102,37 @@ async def test_what_a_stranger_left_in_the_room_never_reaches_a_member(
         finally:
             await member.close()
     assert topics == {keys.presence(ONE), keys.inbox(ONE)}
+
+
+async def test_the_properties_of_a_strangers_message_are_never_parsed(
+    broker: Mosquitto, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """paho-mqtt takes quadratic time for them, so one message would stall a member for seconds."""
+    counts: list[int] = []
+    payloads: list[bytes] = []
+    unpack = Properties.unpack
+
+    def record(properties: Any, buffer: bytes) -> object:
+        result = unpack(properties, buffer)  # type: ignore[no-untyped-call]
+        counts.append(len(getattr(properties, "UserProperty", ())))
+        return result
+
+    properties = Properties(PacketTypes.PUBLISH)  # type: ignore[no-untyped-call]
+    properties.UserProperty = [("", "")] * 2000
+    monkeypatch.setattr(Properties, "unpack", record)
+    keys, version = RoomKeys(KEY), aiomqtt.ProtocolVersion.V5
+    address, will = parse_broker_address(broker.url), Publish("will", b"")
+    async with (
+        NativePlatform().connect(
+            address, will, lambda one: payloads.append(one.payload if one else b"")
+        ) as member,
+        aiomqtt.Client("127.0.0.1", broker.port, transport="websockets", protocol=version) as other,
+    ):
+        await member.subscribe([keys.all_presences])
+        await other.publish(keys.presence("stranger"), b"junk", qos=1, properties=properties)
+        await eventually(lambda: payloads)
+        assert payloads == [b"junk"]
+    assert not any(counts)
 
 
 async def test_a_broker_without_mqtt_5_is_refused() -> None:

@@ -12,7 +12,7 @@ from typing import Any
 import aiomqtt
 from aiomqtt.exceptions import MqttConnectError
 from paho.mqtt.packettypes import PacketTypes
-from paho.mqtt.properties import Properties
+from paho.mqtt.properties import Properties, VariableByteIntegers
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
 from wraft.transport.common.unstable.dialing import loopback_address
@@ -87,7 +87,9 @@ class NativePlatform:
             websocket_path=address.path,
             tls_params=aiomqtt.TLSParameters() if address.uses_tls else None,
         )
-        _close_if_handshake_fails(client._client)
+        paho: Any = client._client
+        _close_if_handshake_fails(paho)
+        paho._packet_handle = partial(_handle_packet, paho)
         opening = asyncio.create_task(client.__aenter__())
         try:
             # A thread opens the connection, and cannot be cancelled.
@@ -104,7 +106,8 @@ class NativePlatform:
         except aiomqtt.MqttError as error:
             raise ConnectionError(str(error)) from error
         finally:
-            opening.add_done_callback(lambda _: _close(client))
+            # aiomqtt leaves the socket open if it was cancelled, or the broker is silent.
+            opening.add_done_callback(lambda _: paho._sock_close())
 
 
 def _close_if_handshake_fails(paho: Any) -> None:
@@ -126,9 +129,15 @@ def _close_if_handshake_fails(paho: Any) -> None:
     paho._create_socket_connection = partial(note, paho._create_socket_connection)
 
 
-def _close(client: aiomqtt.Client) -> None:
-    """Close the socket. aiomqtt leaves it open if it was cancelled, or the broker is silent."""
-    client._client._sock_close()
+def _handle_packet(paho: Any) -> Any:
+    """paho-mqtt takes quadratic time for properties, which anyone can add to a message."""
+    packet = paho._in_packet["packet"]
+    if paho._in_packet["command"] in (0x30, 0x31):  # PUBLISH with QoS 0: topic, properties, payload
+        start = 2 + int.from_bytes(packet[:2])
+        packet[start : start + sum(VariableByteIntegers.decode(packet[start : start + 4]))] = b"\0"
+    elif len(packet) > 4096:
+        raise ConnectionError("the broker has sent an oversized packet")
+    return type(paho)._packet_handle(paho)
 
 
 async def _read(client: aiomqtt.Client, receive: Callable[[Received | None], None]) -> None:
