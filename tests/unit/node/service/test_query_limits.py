@@ -2,9 +2,12 @@
 
 import asyncio
 import gc
+import signal
 import sys
 import tracemalloc
 from collections.abc import AsyncIterator, Iterator
+from contextlib import suppress
+from itertools import product
 from typing import Any
 from unittest.mock import Mock
 from uuid import UUID
@@ -15,7 +18,7 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.unit.node.service.test_limits import serve, slow_down
 from tests.waiting import eventually
-from wraft.core import Context, Node, command, query
+from wraft.core import Context, Node, QueryFailed, command, query
 from wraft.core._state_machine import codec
 from wraft.node import Rights
 from wraft.node._member.requests import RunQuery
@@ -47,6 +50,14 @@ class Library(msgspec.Struct):
     @query
     def count(self, ids: set[UUID]) -> int:
         return len(ids)
+
+    @query
+    def cells(self, at: set[tuple[int, ...]]) -> int:
+        return len(at)
+
+    @query
+    def grid(self, rows: int) -> list[list[list[int]]]:
+        return [[[]] * 1000] * rows
 
 
 class Reader:
@@ -118,7 +129,9 @@ async def test_an_oversized_result_is_never_encoded_in_full(server: Any, how: st
 async def test_the_time_limit_covers_arguments_and_results(
     server: Any, how: str, part: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(queries.Queries, "_limit", queries._TimeLimit(0.05))
+    assert server.queries._limit
+    server.queries._limit = 0.05
+    monkeypatch.setattr(queries, "MAX_ARGUMENT_BYTES", m.PAGE_BYTES)
     reader = Reader(server)
     if part == "arguments":  # They all have the same hash.
         reader.ask(how, "count", ids=[UUID(int=n * sys.hash_info.modulus) for n in range(6000)])
@@ -178,3 +191,42 @@ async def test_few_queries_pay_for_a_comparison_of_the_whole_state(
         reader.ask(how, "first", count=0)
     await eventually(lambda: len(reader.received) == 32)
     assert compare.call_count == 6
+
+
+@pytest.mark.real_clock
+@pytest.mark.usefixtures("no_collection")
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no timer for processor time")
+async def test_a_query_that_overruns_in_c_leaves_no_timer_to_stop_the_member(server: Any) -> None:
+    """Python handles a signal at its next call, which can be the one that cancels the timer."""
+    assert server.queries._limit
+    server.queries._limit = 0.005
+    try:
+        with suppress(QueryFailed):
+            server.queries.limit("find", lambda: -1 in iter(range(3 * 10**6)))
+    finally:
+        timer = signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+    assert timer == (0, 0)
+
+
+@pytest.mark.parametrize("how", ["query", "watch", "request"])
+async def test_large_arguments_are_never_decoded(server: Any, how: str) -> None:
+    """Equal hashes make building a set quadratic, and no signal can interrupt that."""
+    reader = Reader(server)
+    reader.ask(how, "cells", at=list(product((-1, -2), repeat=12)))
+    await eventually(lambda: reader.received)
+    assert reader.received[0].error == "TooLarge"
+
+
+@pytest.mark.parametrize("how", ["query", "watch", "request"])
+async def test_a_result_with_too_many_values_is_never_decoded(
+    server: Any, how: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Decoding 16 MiB of empty lists is a single call that takes many seconds."""
+    monkeypatch.setattr(queries, "_MAX_VALUES", 2500)
+    reader = Reader(server)
+    for rows in 2, 3:
+        reader.ask(how, "grid", rows=rows)
+    await eventually(lambda: len(reader.received) == 2)
+    small, large = sorted(reader.received, key=lambda one: one.number)
+    assert isinstance(small, m.Answered)
+    assert "too many values" in large.message

@@ -10,6 +10,7 @@ from itertools import count
 from random import Random
 from types import SimpleNamespace
 from typing import Any, get_args
+from unittest.mock import Mock
 
 import msgspec
 import pytest
@@ -22,6 +23,7 @@ from wraft.coordination._state import commands as c
 from wraft.coordination._state import queries as q
 from wraft.coordination.unstable import Access
 from wraft.core import Context, Node, command
+from wraft.core._state_machine import stored
 from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.sessions import SessionCommands
 from wraft.core._wire.messages import FAILED
@@ -410,3 +412,24 @@ async def test_a_refused_call_fails_alone() -> None:
         assert [type(each) for each in results] == [int, *[PermissionDenied] * 8, int]
         assert str(results[1]) == "this token may not write 'config/a': it needs --write"
         assert await ann.get("jobs/n") == "2"
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+async def test_an_extra_field_of_a_command_is_never_decoded(
+    is_nested: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Keys with equal hashes would let a token without rights stall the member for seconds."""
+    sent: object = ["delete", "a", None, {(-1,): 0, (-2,): 0}]
+    async with member() as node:
+        monkeypatch.setattr(stored, "_decode_builtins", decode := Mock())
+        attacker = Attacker(node, Rights())
+        assert await attacker.propose(["transaction", [sent]] if is_nested else sent) == ["denied"]
+        decode.assert_not_called()
+
+
+async def test_a_command_is_not_decoded_for_a_token_that_may_not_propose() -> None:
+    """No time limit covers decoding it."""
+    async with member(Shop()) as node:
+        reader = Attacker(node, Rights(read=("",)))
+        response = await reader.exchange(m.Call(1, m.encode(r.Propose(b"invalid", 60))))
+        assert response.error == "PermissionDenied"

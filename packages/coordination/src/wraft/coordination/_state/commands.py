@@ -13,10 +13,15 @@ LEASE_GONE: Final = 0
 CONFLICT: Final = 0
 """The result of a write whose condition was false. Nothing was changed."""
 
+
+class _Command(Struct, frozen=True, array_like=True, forbid_unknown_fields=True):
+    """Decoding an unknown field, which has no type, could take a member seconds."""
+
+
 # --- keys and values ------------------------------------------------------------------------------
 
 
-class Put(Struct, frozen=True, array_like=True, tag="put", gc=False):
+class Put(_Command, frozen=True, tag="put", gc=False):
     """Set `key` to `value`. Returns the new revision, or `CONFLICT`."""
 
     key: str
@@ -29,7 +34,7 @@ class Put(Struct, frozen=True, array_like=True, tag="put", gc=False):
     """Delete the key after this many seconds, unless it is set again. Not allowed with `lease`."""
 
 
-class Delete(Struct, frozen=True, array_like=True, tag="delete", gc=False):
+class Delete(_Command, frozen=True, tag="delete", gc=False):
     """Delete `key`. Returns the new revision, or `CONFLICT` (including for a missing key)."""
 
     key: str
@@ -41,20 +46,20 @@ MAX_DELETED: Final = 1000
 """How many keys one `DeletePrefix` deletes. More would stall all members."""
 
 
-class DeletePrefix(Struct, frozen=True, array_like=True, tag="delete-prefix", gc=False):
+class DeletePrefix(_Command, frozen=True, tag="delete-prefix", gc=False):
     """Delete the first `MAX_DELETED` keys that begin with `prefix`. Returns how many there were."""
 
     prefix: str
 
 
-class Check(Struct, frozen=True, array_like=True, tag="check", gc=False):
+class Check(_Command, frozen=True, tag="check", gc=False):
     """A transaction condition: `key` has this revision, or does not exist if `revision` is 0."""
 
     key: str
     revision: int
 
 
-class Holds(Struct, frozen=True, array_like=True, tag="holds", gc=False):
+class Holds(_Command, frozen=True, tag="holds", gc=False):
     """A transaction condition: `lock` is still held with this fencing token."""
 
     lock: str
@@ -64,7 +69,7 @@ class Holds(Struct, frozen=True, array_like=True, tag="holds", gc=False):
 Operation: TypeAlias = Put | Delete | Check | Holds
 
 
-class Transaction(Struct, frozen=True, array_like=True, tag="transaction"):
+class Transaction(_Command, frozen=True, tag="transaction"):
     """Apply all operations if all conditions hold. Returns the new revision, or `CONFLICT`.
 
     All conditions are checked first. A key that is deleted need not exist.
@@ -73,7 +78,7 @@ class Transaction(Struct, frozen=True, array_like=True, tag="transaction"):
     operations: tuple[Operation, ...]
 
 
-class Add(Struct, frozen=True, array_like=True, tag="add", gc=False):
+class Add(_Command, frozen=True, tag="add", gc=False):
     """Add to the integer in `key`, treating a missing key as 0. Returns the sum."""
 
     key: str
@@ -83,25 +88,25 @@ class Add(Struct, frozen=True, array_like=True, tag="add", gc=False):
 # --- leases ---------------------------------------------------------------------------------------
 
 
-class Grant(Struct, frozen=True, array_like=True, tag="grant", gc=False):
+class Grant(_Command, frozen=True, tag="grant", gc=False):
     """Start a lease. It ends `ttl` seconds after it was last renewed. Returns its number."""
 
     ttl: float
 
 
-class Renew(Struct, frozen=True, array_like=True, tag="renew", gc=False):
+class Renew(_Command, frozen=True, tag="renew", gc=False):
     """Restart the timer of a lease. Returns 1, or `LEASE_GONE`."""
 
     lease: int
 
 
-class Revoke(Struct, frozen=True, array_like=True, tag="revoke", gc=False):
+class Revoke(_Command, frozen=True, tag="revoke", gc=False):
     """End a lease and everything attached to it. Returns 1, or `LEASE_GONE`."""
 
     lease: int
 
 
-class Expire(Struct, frozen=True, array_like=True, tag="expire", gc=False):
+class Expire(_Command, frozen=True, tag="expire", gc=False):
     """Proposed by the leader when a lease times out. Ignored if the lease was renewed since."""
 
     lease: int
@@ -111,7 +116,7 @@ class Expire(Struct, frozen=True, array_like=True, tag="expire", gc=False):
 # --- locks ----------------------------------------------------------------------------------------
 
 
-class Acquire(Struct, frozen=True, array_like=True, tag="acquire", gc=False):
+class Acquire(_Command, frozen=True, tag="acquire", gc=False):
     """Claim a lock. Claims are granted in order, and repeating the command has no further effect.
 
     Returns the fencing token if the lock was granted, the negated revision if the claim is waiting,
@@ -128,7 +133,7 @@ class Acquire(Struct, frozen=True, array_like=True, tag="acquire", gc=False):
     """The holder's name, as reported to others."""
 
 
-class Release(Struct, frozen=True, array_like=True, tag="release", gc=False):
+class Release(_Command, frozen=True, tag="release", gc=False):
     """End a claim, even a waiting one. Returns 1 if it held the lock, otherwise 0."""
 
     name: str
@@ -139,14 +144,14 @@ class Release(Struct, frozen=True, array_like=True, tag="release", gc=False):
 # --- queues ---------------------------------------------------------------------------------------
 
 
-class Push(Struct, frozen=True, array_like=True, tag="push", gc=False):
+class Push(_Command, frozen=True, tag="push", gc=False):
     """Add an item at the end of a queue. Returns its number."""
 
     queue: str
     value: str
 
 
-class Take(Struct, frozen=True, array_like=True, tag="take", gc=False):
+class Take(_Command, frozen=True, tag="take", gc=False):
     """Take the first item of a queue, or wait for one. Returns the same as `Acquire`.
 
     The item returns to the queue if the lease ends before `Finish`.
@@ -157,7 +162,7 @@ class Take(Struct, frozen=True, array_like=True, tag="take", gc=False):
     claim: int
 
 
-class Finish(Struct, frozen=True, array_like=True, tag="finish", gc=False):
+class Finish(_Command, frozen=True, tag="finish", gc=False):
     """End a claim of `Take`. Returns 1 if it had an item, otherwise 0."""
 
     queue: str
@@ -175,7 +180,7 @@ ClientCommand: TypeAlias = (
 )
 
 
-class AsCaller(Struct, frozen=True, array_like=True, tag="as"):
+class AsCaller(_Command, frozen=True, tag="as"):
     """A command limited to one caller's leases. Leases that it grants belong to the caller.
 
     It returns what the command returns, or fails with `PermissionDenied`. The member that serves

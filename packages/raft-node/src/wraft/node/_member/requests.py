@@ -130,7 +130,7 @@ class Propose(Request[bytes], frozen=True):
 
     def authorize(self, member: AnyMember, guard: Guard) -> None:
         if not guard.caller.rights.is_all:
-            guard.check_command(self._decode(member))
+            guard.check_command(lambda: self._decode(member))
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         node, command = member.node, self._decode(member)
@@ -182,8 +182,9 @@ class RunQuery(Request[bytes], frozen=True):
         if (method := queries.codec.queries.get(self.name)) is None:
             names = ", ".join(queries.codec.queries) or "none"
             raise NodeError(f"{member.state_reference} has no query {self.name}, but: {names}")
+        kind, sent = method.call_type, self.arguments
         try:
-            query = queries.limit(self.name, lambda: _decode_json(method.call_type, self.arguments))
+            query = queries.limit(self.name, lambda: _decode_json(kind, sent), sent)
         except msgspec.MsgspecError as error:
             raise NodeError(f"these are not the arguments of {self.name}: {error}") from error
         data = await queries.read(query, self.timeout)

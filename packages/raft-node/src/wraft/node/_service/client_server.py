@@ -463,7 +463,7 @@ class ServedClient:
         queries = cast("Queries", self._custom)
         try:
             decode = queries.codec.decode_query
-            query = queries.limit(ask.method, lambda: decode(ask.method, ask.query))
+            query = queries.limit(ask.method, lambda: decode(ask.method, ask.query), ask.query)
         except (KeyError, msgspec.DecodeError) as error:
             raise UnknownQuery(
                 f"the member's program lacks the query {ask.method} with these arguments ({error})"

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 
-from wraft.core import Query, QueryFailed, RaftError, TooLarge
+from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged
 from wraft.node._service.messages import digest_of
 
@@ -30,6 +30,10 @@ if TYPE_CHECKING:  # The CLI imports this module, but should not load the algori
 T = TypeVar("T")
 
 MAX_RESULT_BYTES: Final = 16 * 2**20
+MAX_ARGUMENT_BYTES: Final = 32 * 1024
+"""No signal interrupts building a set, which takes quadratic time if all hashes are equal."""
+_MAX_VALUES: Final = 500_000
+"""In a result. No signal interrupts decoding it either."""
 
 _MIN_INTERVAL: Final = 0.05
 """Seconds between rounds."""
@@ -61,8 +65,12 @@ class Queries:
         self._runs = Counter[str]()
 
     @cached_property
-    def _limit(self) -> _TimeLimit:
-        return _TimeLimit(self._node.config.election_timeout / 2)
+    def _limit(self) -> float:
+        """The processor time that a query gets, or 0 if this thread cannot be interrupted."""
+        if threading.current_thread() is threading.main_thread() and hasattr(signal, "setitimer"):
+            signal.signal(signal.SIGVTALRM, _interrupt)  # This takes longer than most queries.
+            return self._node.config.election_timeout / 2
+        return 0
 
     async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
         """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
@@ -70,17 +78,27 @@ class Queries:
         await self._node.read(lambda _: None, timeout=seconds)
         return self._run(query)
 
-    def limit(self, name: str, work: Callable[[], T]) -> T:
+    def limit(self, name: str, work: Callable[[], T], arguments: bytes = b"") -> T:
         """Run a query, or convert its arguments or result. A client chooses what each one costs.
 
         :raises QueryFailed: it takes too long
+        :raises TooLarge: the `arguments` that it would decode are too large
         """
+        if len(arguments) > MAX_ARGUMENT_BYTES:
+            raise TooLarge(f"the arguments of {name} have more than {MAX_ARGUMENT_BYTES} bytes")
+        if not self._limit:
+            return work()
         try:
-            with self._limit:
+            try:  # No context manager: a late signal would interrupt its `__exit__`.
+                _TooSlow.is_armed = True
+                signal.setitimer(signal.ITIMER_VIRTUAL, self._limit, self._limit)
                 return work()
+            finally:
+                _TooSlow.is_armed = False
+                signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         except _TooSlow:
             raise QueryFailed(
-                f"{name} was stopped after {self._limit.seconds:g} s, because it blocks the "
+                f"{name} was stopped after {self._limit:g} s, because it blocks the "
                 "member: make it do less, or keep an index in the State"
             ) from None
 
@@ -172,6 +190,8 @@ def _encode_within_limit(result: object) -> bytes:
     for size in MAX_RESULT_BYTES >> 12, MAX_RESULT_BYTES >> 6, MAX_RESULT_BYTES:
         with suppress(BufferError), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
             msgspec.msgpack.Encoder().encode_into(result, buffer)
+            if len(buffer) > _MAX_VALUES:
+                MsgpackDecoder(msgspec.Raw, max_values=_MAX_VALUES).decode(bytes(buffer))
             return bytes(buffer)
     raise BufferError
 
@@ -179,33 +199,9 @@ def _encode_within_limit(result: object) -> bytes:
 class _TooSlow(BaseException):
     """Interrupts a query, which must not catch it."""
 
+    is_armed = False
 
-class _TimeLimit:
-    """Raises `_TooSlow` after this much processor time, if this is the main thread.
 
-    Otherwise a query that loops would stop each member that its client turns to.
-    """
-
-    _is_running = False
-
-    def __init__(self, seconds: float) -> None:
-        self.seconds = seconds
-        is_main = threading.current_thread() is threading.main_thread()
-        self._is_available = is_main and hasattr(signal, "setitimer")
-        if self._is_available:  # Doing this for each query would take longer than most queries.
-            signal.signal(signal.SIGVTALRM, _TimeLimit._interrupt)
-
-    @staticmethod
-    def _interrupt(*_: object) -> None:
-        if _TimeLimit._is_running:
-            raise _TooSlow
-
-    def __enter__(self) -> None:
-        if self._is_available:
-            _TimeLimit._is_running = True
-            signal.setitimer(signal.ITIMER_VIRTUAL, self.seconds, self.seconds)
-
-    def __exit__(self, *_: object) -> None:
-        if self._is_available:
-            _TimeLimit._is_running = False
-            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+def _interrupt(*_: object) -> None:
+    if _TooSlow.is_armed:
+        raise _TooSlow

@@ -3,6 +3,7 @@
 The rules are in docs/reference/security.md. Anything without a rule is denied.
 """
 
+from collections.abc import Callable
 from typing import Any, Final
 
 from msgspec import Struct
@@ -80,12 +81,12 @@ class Guard:
         except UnsupportedVersion as error:  # A leader of a later version might apply it.
             raise PermissionDenied(f"this member cannot check the command: {error}") from error
         for command in commands:
-            self.check_command(command)
-
-    def check_command(self, command: Any) -> None:
-        """Check a command of the state."""
-        if isinstance(self._state, Coordination):
             self._access.check_command(command)
+
+    def check_command(self, decode: Callable[[], Any]) -> None:
+        """Check a command. It is decoded only if necessary, because that can take long."""
+        if isinstance(self._state, Coordination):
+            self._access.check_command(decode())
         else:
             self._require_propose()
 
