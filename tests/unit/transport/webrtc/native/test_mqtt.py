@@ -22,7 +22,7 @@ from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
 from wraft.transport.common.unstable.cipher import seal, unseal
 from wraft.transport.common.unstable.native import NativeCipher
-from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket, Received
+from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc._mqtt.room import Publish, RoomKeys
 from wraft.transport.webrtc._native.mqtt import NativePlatform
 from wraft.transport.webrtc._signalling.addresses import parse_broker_address
@@ -81,7 +81,7 @@ async def test_what_a_stranger_left_in_the_room_never_reaches_a_member(
     topics: set[str] = set()
     receive = BrokerSocket._receive
 
-    def record(socket: BrokerSocket, message: Received | None) -> None:
+    def record(socket: BrokerSocket, message: Publish | None) -> None:
         if message is not None:
             topics.add(message.topic)
         receive(socket, message)

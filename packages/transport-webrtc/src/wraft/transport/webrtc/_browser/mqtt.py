@@ -20,7 +20,6 @@ from wraft.transport.webrtc._mqtt.broker_socket import (
     MAX_PACKET_BYTES,
     BrokerRejected,
     BrokerSocket,
-    Received,
     connection_refused,
 )
 from wraft.transport.webrtc._mqtt.room import Publish
@@ -109,12 +108,12 @@ class _Platform:
         self,
         address: BrokerAddress,
         last_will: Publish,
-        receive: Callable[[Received | None], None],
+        receive: Callable[[Publish | None], None],
     ) -> AsyncIterator[_BrokerConnection]:
         def on_message(*message: Any) -> None:
             if message:
                 topic, payload = message
-                receive(Received(topic, payload.to_bytes()))
+                receive(Publish(topic, payload.to_bytes()))
             else:
                 receive(None)
 

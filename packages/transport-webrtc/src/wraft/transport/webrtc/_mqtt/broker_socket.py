@@ -8,7 +8,7 @@ import secrets
 import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractAsyncContextManager
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 import msgspec
 
@@ -53,7 +53,7 @@ class BrokerSocket:
         self._platform = platform
         self._on_closing = on_closing
         self._is_closing = False
-        self._events: asyncio.Queue[str | Received | None] = asyncio.Queue()
+        self._events: asyncio.Queue[str | Publish | None] = asyncio.Queue()
         """Frames of the owner, and messages of the broker. None ends the connection."""
         self._task = asyncio.get_running_loop().create_task(self._run())
 
@@ -112,20 +112,18 @@ class BrokerSocket:
             if self._is_closing:
                 await self._execute(room.on_leaving(), connection, cipher)
 
-    def _receive(self, message: Received | None) -> None:
+    def _receive(self, message: Publish | None) -> None:
         if message is None or (
             self._events.qsize() < _MAX_WAITING and len(message.payload) <= MAX_PACKET_BYTES
         ):
             self._events.put_nowait(message)
 
-    async def _next_event(self, deadline: float | None) -> str | Received | None:
+    async def _next_event(self, deadline: float | None) -> str | Publish | None:
         delay = None if deadline is None else max(0.0, deadline - time.monotonic())
         async with asyncio.timeout(delay):
             return await self._events.get()
 
-    async def _handle(
-        self, event: str | Received, room: BrokerRoom, cipher: Cipher
-    ) -> list[Action]:
+    async def _handle(self, event: str | Publish, room: BrokerRoom, cipher: Cipher) -> list[Action]:
         if isinstance(event, str):
             return room.on_frame(time.monotonic(), event)
         data = event.payload
@@ -163,13 +161,6 @@ def connection_refused(reason: str) -> BrokerRejected:
     return BrokerRejected(f"The MQTT broker does not admit this member. {reason}")
 
 
-class Received(NamedTuple):
-    """A message of the broker."""
-
-    topic: str
-    payload: bytes
-
-
 class BrokerConnection(Protocol):
     """An open connection to a broker."""
 
@@ -196,7 +187,7 @@ class Platform(Protocol):
         self,
         address: BrokerAddress,
         last_will: Publish,
-        receive: Callable[[Received | None], None],
+        receive: Callable[[Publish | None], None],
     ) -> AbstractAsyncContextManager[BrokerConnection]:
         """Connect to a broker.
 

@@ -52,7 +52,7 @@ _decode_frame = JsonDecoder(dict[str, Any]).decode
 
 
 class Publish(msgspec.Struct, frozen=True):
-    """Publish a message."""
+    """A message to or from the broker."""
 
     topic: str
     payload: bytes

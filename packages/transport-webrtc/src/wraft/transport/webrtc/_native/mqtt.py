@@ -20,7 +20,6 @@ from wraft.transport.common.unstable.native import NativeCipher
 from wraft.transport.webrtc._mqtt.broker_socket import (
     MAX_PACKET_BYTES,
     BrokerRejected,
-    Received,
     connection_refused,
 )
 from wraft.transport.webrtc._mqtt.room import Publish
@@ -65,7 +64,7 @@ class NativePlatform:
         self,
         address: BrokerAddress,
         last_will: Publish,
-        receive: Callable[[Received | None], None],
+        receive: Callable[[Publish | None], None],
     ) -> AsyncIterator[_BrokerConnection]:
         # A certificate is for a name.
         loopback = None if address.uses_tls else loopback_address(address.url)
@@ -134,15 +133,16 @@ def _handle_packet(paho: Any) -> Any:
     packet = paho._in_packet["packet"]
     if paho._in_packet["command"] in (0x30, 0x31):  # PUBLISH with QoS 0: topic, properties, payload
         start = 2 + int.from_bytes(packet[:2])
-        packet[start : start + sum(VariableByteIntegers.decode(packet[start : start + 4]))] = b"\0"
+        sizes = VariableByteIntegers.decode(packet[start : start + 4])  # type: ignore[no-untyped-call]
+        packet[start : start + sum(sizes)] = b"\0"
     elif len(packet) > 4096:
         raise ConnectionError("the broker has sent an oversized packet")
     return type(paho)._packet_handle(paho)
 
 
-async def _read(client: aiomqtt.Client, receive: Callable[[Received | None], None]) -> None:
+async def _read(client: aiomqtt.Client, receive: Callable[[Publish | None], None]) -> None:
     try:
         async for message in client.messages:
-            receive(Received(str(message.topic), bytes(message.payload)))
+            receive(Publish(str(message.topic), bytes(message.payload)))
     except aiomqtt.MqttError:
         receive(None)
