@@ -157,7 +157,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client's command has the empty sender of a timer",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
         "core/_state_machine/state_machine.py",
-        " or f\"client:{batch.client.rpartition('/')[0]}\"",
+        " or f\"client:{batch.client[: max(batch.client.find('/'), 0)]}\"",
         "",
     ),
     Mutant(

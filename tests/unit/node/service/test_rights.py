@@ -374,6 +374,16 @@ async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
         assert node.state.buyers == ["client:eve"]
 
 
+async def test_the_name_of_a_client_cannot_change_its_sender() -> None:
+    """Otherwise a token could evade a State that bans it, or that allows one order per sender."""
+    async with member(Shop()) as node:
+        for name in "x", "ann/x", "/", "\n/":
+            attacker = Attacker(node, Rights(propose=True), hello=m.Hello(name, "Shop"))
+            attacker.session = f"eve/{name}"
+            await attacker.propose({"type": "buy"})
+        assert node.state.buyers == ["client:eve"] * 4
+
+
 # --- an unchanged client --------------------------------------------------------------------------
 
 
