@@ -8,7 +8,14 @@ from typing import Any
 
 import pytest
 
-from wraft.web._tools.builder.pages import PARTS, app_page, front_page, service_worker, static_part
+from wraft.web._tools.builder.pages import (
+    PARTS,
+    app_page,
+    check_page,
+    front_page,
+    service_worker,
+    static_part,
+)
 from wraft.web._tools.builder.project import App
 
 APP = App(Path("/apps/x"), "x", "x", "x:X", "A <b> & c", 'Says "hello"', ())
@@ -77,6 +84,14 @@ def test_the_configuration_is_escaped() -> None:
     ]
     text = made.partition('id="raft-config">')[2].partition("</script>")[0]
     assert json.loads(text) == {"title": "</script><script>alert(1)</script>"}
+
+
+def test_no_page_sends_its_address_as_a_referrer() -> None:
+    """Some hosts answer a damaged link, with the key in its path, with the front page."""
+    for made in page(), front_page([APP], "static/aa/", {}), check_page("../static/aa/", {}):
+        elements = Reader(made).elements
+        policy = elements.index(("meta", {"name": "referrer", "content": "strict-origin"}))
+        assert not any({"src", "href"} & found.keys() for _, found in elements[:policy])
 
 
 def test_ids_are_unique_and_referenced_ids_exist() -> None:
