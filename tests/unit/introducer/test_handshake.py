@@ -38,6 +38,13 @@ async def test_the_health_check_has_counts() -> None:
         assert json.loads(body) == {"status": "ok", "rooms": 1, "members": 2, "connections": 3}
 
 
+async def test_no_page_can_read_the_health_of_a_local_server() -> None:
+    async with introducer.serve(is_local=True) as server:
+        status, headers, _ = await request(server, "/healthz")
+        assert status == 200
+        assert "access-control-allow-origin" not in headers
+
+
 @pytest.mark.parametrize(
     "begun",
     [b"GET /v1 HTTP/1.1\r\n" + (b"X: " + b"x" * 8000 + b"\r\n") * lines for lines in (3, 120)],

@@ -104,6 +104,12 @@ def test_no_other_origin_can_frame_a_page(port: int) -> None:
     assert response.headers["Content-Security-Policy"] == "frame-ancestors 'self'"
 
 
+def test_no_other_origin_can_load_a_file(port: int) -> None:
+    """A script or a style needs no CORS, and reveals its text to the page that loads it."""
+    for path in "/todo/", "/site.json", "/missing.js":
+        assert ask(port, path)[0].headers["Cross-Origin-Resource-Policy"] == "same-origin"
+
+
 def test_a_file_is_sent_again_only_if_it_has_changed(port: int, site: Path) -> None:
     known = {"If-None-Match": ask(port, "/todo/")[0].headers["ETag"]}
     response, body = ask(port, "/todo/", **known)

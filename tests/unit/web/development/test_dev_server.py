@@ -80,3 +80,7 @@ def test_only_the_apps_windows_can_read_from_vite(tmp_path: Path) -> None:
             assert may_read(f"http://window{number}.wraft-web.localhost:{port}")
         for host in "localhost", "127.0.0.1", "window0.wraft-web.localhost", "example.org":
             assert not may_read(f"http://{host}:3000")
+        # Without CORS, a page can run a script and print its functions, or inspect a style.
+        for kind, status in ("script", 403), ("style", 403), ("", 403), ("image", 200):
+            response, _ = ask(int(vite[1]), "/view/App.tsx", "GET", **{"Sec-Fetch-Dest": kind})
+            assert response.status == status, kind

@@ -68,8 +68,6 @@ def page(
         "Content-Length": str(len(encoded)),
         "Content-Type": content_type,
         "Cache-Control": "no-store",
-        # The pages are public, and pages of other origins show whether the introducer is up.
-        "Access-Control-Allow-Origin": "*",
     }
     return Response(status.value, status.phrase, Headers(headers), encoded)
 
@@ -151,7 +149,9 @@ class Handshake:
                 "Too many connections from this network. Try again in a minute.\n",
             )
         if path in self._pages:
-            return self._pages[path]()
+            response = self._pages[path]()
+            response.headers.update({} if self._is_local else {"Access-Control-Allow-Origin": "*"})
+            return response
         if path == KEEPER_PATH and not self._with_keeper:
             return self._reject(
                 http.HTTPStatus.NOT_FOUND,

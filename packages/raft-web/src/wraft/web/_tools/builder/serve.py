@@ -151,6 +151,7 @@ def response_head(status: HTTPStatus, headers: Mapping[str, str]) -> bytes:
     common = {
         "Cache-Control": REVALIDATE,
         "Connection": "close",
+        "Cross-Origin-Resource-Policy": "same-origin",  # scripts and styles need no CORS
         "Origin-Agent-Cluster": "?1",  # one process per window, although they are same-site
         "Vary": "Accept-Encoding",
         "X-Content-Type-Options": "nosniff",
