@@ -352,7 +352,7 @@ def _invitation_in_address() -> str | None:
     if repaired is None and query == LINK_QUERY:
         raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")
     fragment = parse_fragment(repaired or "")
-    if fragment.key is not None and repaired != text:  # A key in the query reaches the server.
+    if fragment.key is not None and fragment.key in query.lower():  # There it reaches the server.
         window.history.replaceState(window.history.state, "", f"{LINK_QUERY}{repaired}")
     if fragment.view_key is not None:
         raise CannotJoin("This page cannot open a view-only link. Ask for an edit link.")
