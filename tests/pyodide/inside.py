@@ -6,7 +6,7 @@ from unittest.mock import patch
 
 import pytest
 
-PACKAGES = ("pytest", "pytest-timeout", "hypothesis", "click")
+PACKAGES = ("tzdata", "pytest", "pytest-timeout", "hypothesis", "click")
 """What must be installed there."""
 
 LEFT_OUT = (

@@ -44,17 +44,15 @@ def describe_unfinished(index: int) -> str:
 def unfinished_entry(directory: Path) -> int:
     """Return the index of the entry that this directory's member is stuck on, or 0.
 
-    If the member is busy with an entry, this waits until it has finished that one.
+    If the member is applying a backlog, this waits until it pauses and can answer a request.
     """
-    (index, count), end = _read(directory), time.monotonic() + STUCK_AFTER
-    while index and time.monotonic() < end:
+    progress, end = _read(directory), time.monotonic() + STUCK_AFTER
+    while progress[0] and time.monotonic() < end:
         time.sleep(0.02)
-        before, (current, count) = count, _read(directory)
-        if current != index:
-            return 0
-        if count != before:
+        before, progress = progress, _read(directory)
+        if progress != before:
             end = time.monotonic() + STUCK_AFTER
-    return index
+    return progress[0]
 
 
 def _read(directory: Path) -> tuple[int, int]:
