@@ -56,6 +56,8 @@ async def test_three_laptops_share_a_list(tmp_path: Path) -> None:
             await page.press(".new-todo", "Enter")
             await page.locator(".todo-list").get_by_text(laptop).wait_for()
             await page.get_by_test_id("invite").click()
+            if laptop == LAPTOPS[0]:  # The creator is asked where to store the list.
+                await page.get_by_test_id("choose-devices").click()
             url = await page.get_by_test_id("invite-link").input_value()
         for page in pages:
             items = page.locator(".todo-list li .view label")
