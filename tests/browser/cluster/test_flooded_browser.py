@@ -42,6 +42,6 @@ def test_changes_made_during_a_flood_are_applied_after_it(
         portal.call(has_begun.set)
         for title in "milk", "tea":
             others[0].type(title)
-            time.sleep(FLOOD_TIME / 2)
+            time.sleep(FLOOD_TIME / 2)  # This is the length of the attack, not a wait.
     for window in windows:
         window.expect_titles("milk", "tea")

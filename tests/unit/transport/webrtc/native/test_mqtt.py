@@ -113,11 +113,11 @@ async def test_the_properties_of_a_strangers_message_are_never_parsed(
     unpack = Properties.unpack
 
     def record(properties: Any, buffer: bytes) -> object:
-        result = unpack(properties, buffer)  # type: ignore[no-untyped-call]
+        result = unpack(properties, buffer)  # type: ignore[no-untyped-call]  # paho has no types here
         counts.append(len(getattr(properties, "UserProperty", ())))
         return result
 
-    properties = Properties(PacketTypes.PUBLISH)  # type: ignore[no-untyped-call]
+    properties = Properties(PacketTypes.PUBLISH)  # type: ignore[no-untyped-call]  # paho has no types here
     properties.UserProperty = [("", "")] * 2000
     monkeypatch.setattr(Properties, "unpack", record)
     keys, version = RoomKeys(KEY), aiomqtt.ProtocolVersion.V5

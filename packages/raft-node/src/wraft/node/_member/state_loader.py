@@ -39,7 +39,7 @@ def load_state(name: str) -> State:
         sys.path.insert(0, here)
     try:
         factory = resolve_name(reference)
-    except Exception as error:
+    except Exception as error:  # Importing runs the user's code, which can raise anything.
         raise UnknownState(
             f"{reference} cannot be imported from the current directory or an installed package: "
             f"{_describe(error)}"

@@ -68,7 +68,7 @@ class NativePlatform:
     ) -> AsyncIterator[_BrokerConnection]:
         # A certificate is for a name.
         loopback = None if address.uses_tls else loopback_address(address.url)
-        properties = Properties(PacketTypes.CONNECT)  # type: ignore[no-untyped-call]
+        properties = Properties(PacketTypes.CONNECT)  # type: ignore[no-untyped-call]  # paho has no types here
         properties.MaximumPacketSize = MAX_PACKET_BYTES
         client = aiomqtt.Client(
             loopback or address.host,
@@ -133,7 +133,7 @@ def _handle_packet(paho: Any) -> Any:
     packet = paho._in_packet["packet"]
     if paho._in_packet["command"] in (0x30, 0x31):  # PUBLISH with QoS 0: topic, properties, payload
         start = 2 + int.from_bytes(packet[:2])
-        sizes = VariableByteIntegers.decode(packet[start : start + 4])  # type: ignore[no-untyped-call]
+        sizes = VariableByteIntegers.decode(packet[start : start + 4])  # type: ignore[no-untyped-call]  # paho has no types here
         packet[start : start + sum(sizes)] = b"\0"
     elif len(packet) > 4096:
         raise ConnectionError("the broker has sent an oversized packet")
