@@ -10,6 +10,7 @@ from pathlib import Path
 from threading import Lock
 from typing import Any, ClassVar
 
+import msgspec
 import pytest
 from msgspec import Struct
 
@@ -19,7 +20,7 @@ from tests.unit.core.test_node_releases import Devices, enter
 from tests.unit.core.test_node_replay import RECORDED, Site
 from tests.waiting import eventually
 from wraft.core import Context, Node, Refused, Viewer, command
-from wraft.core.errors import InvalidState, StateFailed
+from wraft.core.errors import InvalidState, OutcomeUnknown, StateFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.unstable import copy_of
 
@@ -235,6 +236,57 @@ async def test_a_wrong_value_is_reported_until_a_command_removes_it(kind: str) -
         with pytest.raises(StateFailed, match="replace it with a command"):
             await ben.admin.backup()
         await ben.propose(Careless.remove_last())
+        await eventually(lambda: not ben.status().state.unstorable)
+        ben.admin.take_snapshot()
+
+
+class Folder(Struct):
+    name: str = ""
+    parent: "Folder | None" = None
+    children: "dict[str, Folder]" = {}
+    notes: Any = None
+
+
+class Folders(Struct):
+    root: Folder = msgspec.field(default_factory=Folder)
+
+    @command
+    def add(self, context: Context, name: str, cycle: str = "") -> Folder:
+        if not name:
+            raise Refused(self.root)
+        folder = self.root.children[name] = Folder(name)
+        if cycle == "parent":
+            folder.parent = self.root
+        elif cycle == "dict":
+            folder.notes = {}
+            folder.notes["all"] = folder.notes
+        elif cycle == "list":
+            folder.notes = []
+            folder.notes += [1, folder.notes]
+        return folder
+
+    @command
+    def put(self, context: Context, folder: Folder) -> None:
+        self.root = folder
+
+
+@pytest.mark.parametrize("cycle", ["parent", "dict", "list"])
+async def test_a_value_that_contains_itself_stops_no_member(cycle: str) -> None:
+    """Under Pyodide, encoding it would overflow JavaScript's stack."""
+    site = Site()
+    async with site.run(Folders()) as ann, site.run(Folders(), "ben") as ben:
+        with pytest.raises(OutcomeUnknown, match="RecursionError"):
+            await ann.propose(Folders.add("a", cycle))
+        with pytest.raises(Refused):
+            await ann.propose(Folders.add(""))
+        assert "cannot be stored" in await eventually(lambda: ben.status().state.unstorable)
+        root = await ben.read(lambda state: state.root)
+        assert list(root.children) == ["a"]
+        with pytest.raises(TypeError, match="wrong type"):
+            await ben.propose(Folders.put(root))
+        with pytest.raises(StateFailed):
+            ben.admin.export_json()
+        await ben.propose(Folders.add("a"))
         await eventually(lambda: not ben.status().state.unstorable)
         ben.admin.take_snapshot()
 

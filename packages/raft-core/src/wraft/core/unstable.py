@@ -78,6 +78,7 @@ if TYPE_CHECKING:
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.copying import copy_of
+    from wraft.core._state_machine.cycles import require_acyclic
     from wraft.core._state_machine.introspection import (
         app_name_of,
         apply_function,
@@ -121,6 +122,7 @@ else:
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.copying": ["copy_of"],
+        "_state_machine.cycles": ["require_acyclic"],
         "_state_machine.introspection": [
             "app_name_of",
             "apply_function",

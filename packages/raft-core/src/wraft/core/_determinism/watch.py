@@ -20,10 +20,10 @@ from types import CodeType, FrameType, ModuleType
 from typing import Any, Final, Self
 
 from msgspec import Struct
-from msgspec.msgpack import encode
 
 from wraft.core._determinism.constants import calls_behind
 from wraft.core._state_machine.commands import CommandMethod
+from wraft.core._state_machine.cycles import encode
 
 _CLOCK: Final = "reads the clock, which differs between members. Use context.now"
 _RANDOM: Final = (

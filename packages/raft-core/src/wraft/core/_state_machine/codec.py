@@ -19,6 +19,7 @@ from wraft.core._state_machine.commands import (
     commands_of,
     queries_of,
 )
+from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.digest import types_in
 from wraft.core._state_machine.failures import command_failure, message_of
 from wraft.core._state_machine.introspection import check_defaults, types_of_apply
@@ -91,7 +92,7 @@ class Codec:
         if self._checks_decimal and not for_timer:
             check_decimal_settings(self._kind)
         try:
-            data = _encode(command)
+            data = (_encode if type(command) in self._flat_commands else encode)(command)
             decoded = self.commands.decode(data)
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name, state = type(command).__name__, self._kind.__name__
@@ -134,7 +135,7 @@ class Codec:
                 f"are marked with @query: pass {state}.method or {state}.method(arguments)"
             )
         try:
-            decoded = self.decode_query(name, data := _encode(query))
+            decoded = self.decode_query(name, data := encode(query))
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             where = unencodable_field(query, name)
             raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
@@ -147,7 +148,7 @@ class Codec:
         return query
 
     def encode_result(
-        self, request: object, result: object, encode: Callable[[object], bytes] = _encode
+        self, request: object, result: object, encode: Callable[[object], bytes] = encode
     ) -> bytes:
         """Encode the result of a command or a query.
 
@@ -155,7 +156,7 @@ class Codec:
         """
         try:
             data = encode(result)
-        except (TypeError, ValueError, OverflowError) as error:
+        except (TypeError, ValueError, OverflowError, RecursionError) as error:
             raise ValueChanged(f"cannot be encoded: {type(error).__name__}: {error}") from error
         source = getattr(request, "__command__", self)
         if type(result) in _simple_types(source.result_type):

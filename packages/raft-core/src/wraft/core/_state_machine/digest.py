@@ -189,7 +189,7 @@ def _each(items: Sequence[Any]) -> object:
     if len(kinds) == 1 and isinstance(first := items[0], Struct):
         columns = [_each(list(map(attrgetter(name), items))) for name in first.__struct_fields__]
         return {"tag": first.__struct_config__.tag, "count": len(items), "columns": columns}
-    return list(map(_canonical, items))
+    return [_canonical(item) for item in items]
 
 
 @cache

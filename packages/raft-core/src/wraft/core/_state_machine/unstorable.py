@@ -15,8 +15,8 @@ from uuid import UUID
 
 import msgspec
 from msgspec import UNSET, inspect
-from msgspec.msgpack import encode
 
+from wraft.core._state_machine.cycles import encode, require_acyclic
 from wraft.core._state_machine.stored import HasFields, fields_by_name, is_array
 from wraft.core._state_machine.values import ValueChanged, difference, field_names, has_fields
 from wraft.core._wire.decoding import MsgpackDecoder
@@ -60,6 +60,7 @@ def export_json(state: Any) -> bytes:
 
     :raises TypeError, AttributeError, RecursionError: it has no fields, lacks one, or has a cycle
     """
+    require_acyclic(state)
     with suppress(*_ENCODE_ERRORS):
         return msgspec.json.encode(state)
     field_names(type(state))
@@ -85,11 +86,11 @@ def to_stored(value: Any, kind: inspect.Type) -> Any:
         if isinstance(one, HasFields) and type(value) is _class_of(one):
             return _fields_to_stored(value, one)
         if isinstance(one, inspect.DictType) and type(value) is dict:
-            keys = (key if _is_nested(key) else to_stored(key, one.key_type) for key in value)
-            items = (to_stored(item, one.value_type) for item in value.values())
+            keys = [key if _is_nested(key) else to_stored(key, one.key_type) for key in value]
+            items = [to_stored(item, one.value_type) for item in value.values()]
             return dict(zip(keys, items, strict=True))
         if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, one)) is not None:
-            return list(map(to_stored, value, kinds))
+            return [to_stored(item, each) for item, each in zip(value, kinds, strict=False)]
         if type(value) is _scalar_of(one):
             with suppress(*_ENCODE_ERRORS):
                 if not difference(value, MsgpackDecoder(type(value)).decode(encode(value)), ""):

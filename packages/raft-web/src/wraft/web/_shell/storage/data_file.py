@@ -26,6 +26,7 @@ from wraft.core.unstable import (
     Timeline,
     Timer,
     export_json,
+    require_acyclic,
     serializer_of,
     stored_version,
 )
@@ -72,6 +73,7 @@ def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
 
 def _exact_json(state: Any) -> bytes | None:
     """JSON has no infinite numbers, for example, and no tuples as keys."""
+    require_acyclic(state)
     with suppress(TypeError, ValueError, msgspec.MsgspecError):
         fields = msgspec.json.encode(state)
         if JsonDecoder(type(state)).decode(fields) == state:

@@ -1,0 +1,46 @@
+"""Keeps a value that contains itself, such as a child that knows its parent, from crashing a page.
+
+CPython raises ``RecursionError`` when C code recurses too deeply. Pyodide overflows JavaScript's
+stack first, which no Python code survives. So there a user's value is searched before it is
+encoded. For the same reason, recursive functions use comprehensions instead of ``map``.
+"""
+
+import gc
+import sys
+from typing import Any, Final
+
+from msgspec import msgpack
+
+from wraft.core._state_machine.values import field_names, has_fields
+
+_IN_PYODIDE: Final = sys.platform == "emscripten"
+_SCALARS: Final = frozenset({str, int, float, bool, bytes})
+
+
+def require_acyclic(value: object) -> None:
+    """:raises RecursionError: under Pyodide, the value contains itself or is extremely deep"""
+    if _IN_PYODIDE:
+        _search(value, set())
+
+
+def encode(value: object) -> bytes:
+    """Like ``msgspec.msgpack.encode``, but a cycle raises ``RecursionError`` on every platform."""
+    if _IN_PYODIDE and type(value) not in _SCALARS:
+        _search(value, set())
+    return msgpack.encode(value)
+
+
+def _search(value: Any, above: set[int]) -> None:
+    if isinstance(value, dict):
+        parts = value.values()
+    elif isinstance(value, (list, tuple, set, frozenset)):
+        parts = value
+    else:
+        names = field_names(type(value)) if has_fields(type(value)) else ()
+        parts = [getattr(value, name, None) for name in names]
+    above.add(id(value))
+    for part in filter(gc.is_tracked, parts):  # Nothing else can be part of a cycle.
+        if id(part) in above:
+            raise RecursionError(f"a {type(part).__name__} contains itself")
+        _search(part, above)
+    above.remove(id(value))
