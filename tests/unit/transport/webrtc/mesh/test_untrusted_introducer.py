@@ -188,6 +188,36 @@ def test_no_single_frame_ends_a_connection(victim: str, peer: str) -> None:
         check_messages(*members.values())
 
 
+def test_nothing_that_an_introducer_has_named_outlasts_it() -> None:
+    network = SimulatedNetwork(introducers=2)
+    hostile, _ = network.introducers.values()
+    welcome = {
+        "type": "welcome",
+        "members": [f"{kind}{number:015x}" for number in range(256) for kind in "0f"],
+        "ice_servers": [{"urls": "stun:hostile.example"}],
+    }
+
+    def receive(socket: SimulatedSocket, text: str) -> None:
+        if '"join"' in text:
+            hostile.room[text] = socket
+            socket.deliver(welcome, 0)
+
+    hostile.receive = receive  # type: ignore[method-assign]
+    members = [SimulatedMember(network, name).start() for name in (ONE, TWO)]
+    network.clock.run_for(1)
+    hostile.kill()
+    network.clock.wait_for(lambda: all_connected(members), within=30)
+    assert not any(member.used_ice_servers for member in members)
+
+
+def test_an_attempt_to_connect_gets_only_a_few_short_urls() -> None:
+    network = SimulatedNetwork()
+    urls = [f"stun:{'a' * 2000}", *(f"stun:{number}.example" for number in range(63))]
+    network.introducer.ice_servers = [{"urls": urls, "username": str(n)} for n in range(7)]
+    one, _ = connect(network, ONE, TWO)
+    assert [server.urls for server in one.used_ice_servers] == [urls[1:17]]
+
+
 def test_the_introducer_gets_neither_the_cluster_key_nor_data() -> None:
     network = SimulatedNetwork()
     key = "0123456789abcdef" * 2

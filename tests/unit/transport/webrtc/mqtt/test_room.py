@@ -126,6 +126,7 @@ def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
     room = enter()
     room.run(60)
     assert room.reports() == []  # nobody has asked it
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))] * 2
     signal = msgspec.json.encode({"type": "signal", "to": TWO, "body": {"n": 1}}).decode()
     for _ in range(2):
         room.take(room.room.on_frame(room.now, signal))
@@ -134,7 +135,7 @@ def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
     assert second == Message(ONE, "own", body={"n": 1})
     room.run(20)
     assert room.reports() == [{"type": "left", "member": TWO, "reason": "lost"}]
-    assert room.messages() == [(KEYS.presence(TWO), None)]
+    assert room.messages()[-1] == (KEYS.presence(TWO), None)
 
 
 def test_a_later_connection_with_the_same_id_replaces_this_one() -> None:
@@ -186,11 +187,11 @@ def test_a_member_that_finds_nobody_asks_again() -> None:
     room.run(100)
     (_, first), *others = room.messages()
     assert first == Message(ONE, "own")
-    assert others == [(KEYS.presence(ONE), Message(ONE, "own", asks=True))] * 2
+    assert others == [(KEYS.presence(ONE), Message(ONE, "own", asks=True))] * 3
     room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
     room.messages()
     room.run(200)
-    assert room.messages() == []
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))] * 7
 
 
 def test_a_ping_is_answered_only_by_way_of_the_broker() -> None:

@@ -16,7 +16,7 @@ from wraft.transport.webrtc._mqtt.room import Publish
 pytestmark = pytest.mark.slow
 
 SEEDS = 40
-LIMIT = 360.0
+LIMIT = 60.0
 """Virtual seconds: the time after which a member says again that it is there, and an attempt."""
 
 
@@ -64,7 +64,7 @@ def test_all_members_are_connected_after_the_faults_and_stay_so(seed: int) -> No
     broker.loss = broker.duplicates = broker.inventions = 0.0
     broker.delay = (0.001, 0.001)
     network.clock.wait_for(lambda: all_connected(members), within=LIMIT)
-    network.clock.run_for(LIMIT)
+    network.clock.run_for(360)
     assert all_connected(members)
     check_messages(*members)
     assert all("4" * 16 not in member.mesh.stats() for member in members)

@@ -6,6 +6,7 @@ import asyncio
 import gc
 import os
 import signal
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,7 @@ import pytest
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 from websockets.asyncio.server import ServerConnection, serve
+from websockets.exceptions import ConnectionClosed
 from websockets.typing import Subprotocol
 
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
@@ -133,6 +135,24 @@ async def test_the_properties_of_a_strangers_message_are_never_parsed(
         await eventually(lambda: payloads)
         assert payloads == [b"junk"]
     assert not any(counts)
+
+
+async def test_an_oversized_packet_of_a_broker_is_never_parsed() -> None:
+    async def accept(connection: ServerConnection) -> None:
+        await connection.recv()
+        properties = b"\x26\0\0\0\0" * 1024
+        await connection.send(b"\x20\x84\x28\0\0\x80\x28" + properties)  # a valid CONNACK
+        with suppress(ConnectionClosed):
+            received.append(await connection.recv())
+
+    received: list[object] = []
+    async with serve(accept, "127.0.0.1", 0, subprotocols=[Subprotocol("mqtt")]) as server:
+        member = Member(f"mqtt://127.0.0.1:{next(iter(server.sockets)).getsockname()[1]}")
+        try:
+            await eventually(lambda: member.closed.is_set() or received)
+        finally:
+            await member.close()
+    assert not received
 
 
 async def test_a_broker_without_mqtt_5_is_refused() -> None:

@@ -15,7 +15,7 @@ from wraft.transport.webrtc._ice import usable_servers
 )
 def test_valid_servers(url: str) -> None:
     servers = [IceServer(url, "user", "password"), IceServer([url], "user", "password")]
-    assert list(usable_servers(servers)) == servers
+    assert usable_servers(servers) == servers
 
 
 @pytest.mark.parametrize(
@@ -29,9 +29,9 @@ def test_valid_servers(url: str) -> None:
 def test_a_malformed_url_is_left_out(url: str) -> None:
     valid = IceServer("stun:a.example")
     servers = [IceServer(url, "user", "password"), valid, IceServer([url, "stun:b.example"])]
-    assert list(usable_servers(servers)) == [valid, IceServer(["stun:b.example"])]
+    assert usable_servers(servers) == [valid, IceServer(["stun:b.example"])]
 
 
 def test_a_turn_server_needs_a_user_and_a_password() -> None:
     servers = [IceServer("turn:a.example"), IceServer("turn:a.example", "user")]
-    assert list(usable_servers(servers)) == []
+    assert usable_servers(servers) == []

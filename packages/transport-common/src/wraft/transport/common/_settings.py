@@ -8,7 +8,7 @@ import msgspec
 
 Text = Annotated[str, msgspec.Meta(max_length=2048)]
 _ICE_URL = re.compile(
-    r"(stun|turn)s?:(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(\?transport=(?:udp|tcp))?",
+    r"(stun|turn)s?:(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::(\d{1,5}))?(\?transport=(?:udp|tcp))?",
     re.ASCII | re.IGNORECASE,
 )
 

@@ -1,23 +1,27 @@
 """ICE (RFC 8445): STUN and TURN servers."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 
 import msgspec
 
 from wraft.transport.common.unstable import IceServer, ice_url_kind
 
+MAX_NAMED_URLS = 16
+"""How many of an introducer's URLs are used. Each adds to the cost of every attempt to connect."""
 
-def usable_servers(servers: Iterable[IceServer]) -> Iterator[IceServer]:
-    """Yield each server that has a valid URL, with its invalid URLs removed.
+
+def usable_servers(servers: Iterable[IceServer], max_urls: int = 1024) -> list[IceServer]:
+    """Return each server that has a valid URL, without invalid URLs and those beyond the limit.
 
     A single malformed URL makes `new RTCPeerConnection` fail, so without this filter one wrong line
     in an introducer's settings, or one dishonest member, would disconnect everyone.
     """
+    usable = []
     for server in servers:
         urls = [server.urls] if isinstance(server.urls, str) else server.urls
         kinds = {"stun"} if None in {server.username, server.credential} else {"stun", "turn"}
-        valid = [url for url in urls if ice_url_kind(url) in kinds]
-        if len(valid) == len(urls):
-            yield server
-        elif valid:
-            yield msgspec.structs.replace(server, urls=valid)
+        valid = [url for url in urls if ice_url_kind(url) in kinds][:max_urls]
+        max_urls -= len(valid)
+        if valid:
+            usable.append(server if valid == urls else msgspec.structs.replace(server, urls=valid))
+    return usable

@@ -19,7 +19,7 @@ from wraft.transport.webrtc._events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc._ice import usable_servers
+from wraft.transport.webrtc._ice import MAX_NAMED_URLS, usable_servers
 from wraft.transport.webrtc._mesh import negotiation
 from wraft.transport.webrtc._mesh.negotiation import MAX_PEERS, Negotiator, Stage
 from wraft.transport.webrtc._mesh.peers import Connect, Peering, WebRTCPeers
@@ -68,7 +68,7 @@ class Mesh:
     ) -> None:
         self.member, self._wake_at = member, wake_at
         self._callbacks, self._clock = callbacks, clock
-        self._own_ice_servers = tuple(ice_servers)
+        self._own_ice_servers = usable_servers(ice_servers)
         self._report_limiter = ReportLimiter()
         self._authenticator = Authenticator(member, cluster_key)
         self._fence = Fence(member, history, callbacks, self._on_superseded)
@@ -173,7 +173,8 @@ class Mesh:
                 introducer.reconnect()
         for introducer in self.introducers:
             introducer.tick(now)
-        self._execute(self._negotiator.tick(now))
+        # The negotiator has no room for some peers while an introducer lists invented ones.
+        self._execute(self._negotiator.on_found(now, self._room.peers - self._negotiator.present))
         self._fence.tick(now)
         self._table.tick(now)
         self._schedule()
@@ -197,16 +198,15 @@ class Mesh:
 
     def _on_frame(self, introducer: IntroducerClient, frame: signalling.ServerFrame) -> None:
         now, room = self._clock(), self._room
+        if isinstance(frame, signalling.Welcome | signalling.NewIceServers):
+            self._named_ice_servers[introducer] = usable_servers(frame.ice_servers, MAX_NAMED_URLS)
         match frame:
-            case signalling.Welcome(members, ice_servers):
-                self._named_ice_servers[introducer] = ice_servers
-                peers = [peer for peer in members if room.add(introducer, peer)]
+            case signalling.Welcome(members):
+                peers = [peer for peer in members[:MAX_PEERS] if room.add(introducer, peer)]
                 for peer in peers:
                     self._callbacks.emit(PeerJoined(peer))
                 self._execute(self._negotiator.on_found(now, peers))
                 self._request_offers(peers)
-            case signalling.NewIceServers(ice_servers):
-                self._named_ice_servers[introducer] = ice_servers
             case signalling.Joined(peer):
                 if room.add(introducer, peer):
                     self._callbacks.emit(PeerJoined(peer))
@@ -215,8 +215,7 @@ class Mesh:
                 if room.remove(introducer, peer):
                     self._on_left(now, peer, reason)
             case signalling.RelayedSignal(sender, body):
-                room.add(introducer, sender)
-                self._on_signal(now, sender, body)
+                self._on_signal(now, introducer, sender, body)
 
     def _on_left(self, now: float, peer: str, reason: str) -> None:
         if self._room.route(peer) is None:
@@ -226,6 +225,7 @@ class Mesh:
             self._execute(self._negotiator.on_found(now, [peer]))
 
     def _on_disconnected(self, introducer: IntroducerClient) -> None:
+        self._named_ice_servers.pop(introducer, None)
         room = self._room
         affected = [peer for peer in room.peers_of(introducer) if room.remove(introducer, peer)]
         self._negotiator.on_unreachable(peer for peer in affected if room.route(peer) is None)
@@ -238,7 +238,7 @@ class Mesh:
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
 
-    def _on_signal(self, now: float, sender: str, raw: object) -> None:
+    def _on_signal(self, now: float, route: IntroducerClient, sender: str, raw: object) -> None:
         """Handle a signal, but only if it is authentic: the introducer could have forged it."""
         try:
             body = read_body(raw)
@@ -246,6 +246,7 @@ class Mesh:
             self._callbacks.emit(SignalIgnored(sender, f"an invalid signal: {error}"))
             return
         if self._authenticator.verify(sender, body):
+            self._room.add(route, sender)
             self._execute(self._negotiator.on_signal(now, sender, body))
         elif self._report_limiter.allows(now, sender):
             self._callbacks.emit(NotAuthenticated(sender))
@@ -285,7 +286,7 @@ class Mesh:
         servers = list(self._own_ice_servers)
         for named in self._named_ice_servers.values():
             servers += [server for server in named if server not in servers]
-        return tuple(usable_servers(servers))
+        return tuple(servers)
 
     def _execute_on_connection(
         self,
@@ -312,6 +313,7 @@ class Roster:
 
     def __init__(self) -> None:
         self._routes: dict[str, list[IntroducerClient]] = {}
+        self.peers = self._routes.keys()
 
     def route(self, peer: str) -> IntroducerClient | None:
         """Return the route that signals to the peer take; None if there is none."""
@@ -324,12 +326,9 @@ class Roster:
 
     def add(self, route: IntroducerClient, peer: str) -> bool:
         """Add a route to a peer. Return whether signals take it."""
-        if peer not in self._routes and len(self._routes) >= MAX_PEERS:
-            return False
-        routes = self._routes.setdefault(peer, [])
-        if route not in routes:
-            routes.append(route)
-        return routes[0] is route
+        if route not in self._routes.get(peer, ()) and len(self.peers_of(route)) < MAX_PEERS:
+            self._routes.setdefault(peer, []).append(route)
+        return self.route(peer) is route
 
     def remove(self, route: IntroducerClient, peer: str) -> bool:
         """Remove a route to a peer. Return whether signals took it."""

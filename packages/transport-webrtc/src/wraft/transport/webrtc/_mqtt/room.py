@@ -41,10 +41,8 @@ _IDLE_TIMEOUT = 15.0
 """After this time without a message, a member is asked whether it is still there."""
 _ALONE_AFTER = 1.0
 """Seconds that a member waits for answers after the broker has echoed its presence."""
-_REPEAT_AFTER = 300.0
+_REPEAT_AFTER = 30.0
 """Seconds between repeats of this member's presence, in case one was lost."""
-_ASK_AGAIN_AFTER = 15.0
-"""Seconds until a member that has found nobody asks again; doubled each time."""
 _RESTORE_PAUSE = 1.0
 """Seconds between two answers to this member's own departure, which anyone can forge."""
 _MAX_PEERS = 256
@@ -100,10 +98,7 @@ class BrokerRoom:
         self._peers: dict[str, _Peer] = {}
         self._has_sent_welcome = False
         self._welcome_at: float | None = None
-        self._published_at = 0.0
-        """When the presence was published last."""
         self._repeat_at: float | None = None
-        self._ask_again_after = _ASK_AGAIN_AFTER
         self._restored_at = -_RESTORE_PAUSE
         """When this member last answered its own departure."""
         self._restore_at: float | None = None
@@ -127,8 +122,7 @@ class BrokerRoom:
 
     def on_subscribed(self, now: float) -> list[Action]:
         """Join the room."""
-        self._published_at = now
-        self._repeat_at = now + self._ask_again_after
+        self._repeat_at = now + _REPEAT_AFTER / 2
         return [self._presence()]
 
     def on_leaving(self) -> list[Action]:
@@ -141,7 +135,8 @@ class BrokerRoom:
         if self._welcome_at is not None and self._welcome_at <= now:
             actions.append(self._welcome())
         if self._repeat_at is not None and self._repeat_at <= now:
-            actions += self._repeat(now)
+            self._repeat_at = now + _REPEAT_AFTER
+            actions.append(self._presence(asks=not self._peers))
         if self._restore_at is not None and self._restore_at <= now:
             self._restore_at = None
             actions += self._restore_presence(now)
@@ -230,16 +225,6 @@ class BrokerRoom:
         return [_report(Left(member, reason))]
 
     # ------------------------------------------------------------------------------- this member
-
-    def _repeat(self, now: float) -> list[Action]:
-        """Say again that this member is there."""
-        if self._peers and now < self._published_at + _REPEAT_AFTER:
-            self._repeat_at = self._published_at + _REPEAT_AFTER
-            return []
-        self._published_at = now
-        self._ask_again_after = min(2 * self._ask_again_after, _REPEAT_AFTER)
-        self._repeat_at = now + (_REPEAT_AFTER if self._peers else self._ask_again_after)
-        return [self._presence(asks=not self._peers)]
 
     def _restore_presence(self, now: float) -> list[Action]:
         """Publish the presence again, because the others think that this member has left."""
