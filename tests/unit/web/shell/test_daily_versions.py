@@ -121,6 +121,27 @@ async def test_the_oldest_versions_yield_to_the_limit_and_to_other_data(
     assert totals(browser) == [5, 4], "a version that the browser refuses replaces none"
 
 
+async def test_a_visit_to_a_strangers_list_evicts_no_version_of_mine(
+    devices: Devices, skip: Skip, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    me = await devices.add(bootstrap=True)
+    me.store.note_use()
+    await count_for_days(me, skip, 2)
+    mine, size = me.session.copies.daily.items(), usage(me.area, me.store.item_key(DAILY_VERSIONS))
+    monkeypatch.setattr(daily_versions, "MAX_DAILY_UNITS", size + 10)
+    stranger = Browser()
+    stranger.network = devices._later_networks[stranger.key]
+    await devices.reload(stranger, bootstrap=True)
+    await stranger.until(lambda: stranger.page.screen == "running")
+    await stranger.app.member.propose(Add(9))
+    skip(DAY)
+    await devices.open(me, stranger.key)
+    await me.until(lambda: me.page.screen == "running" and me.app.member.state.total == 9)
+    skip(DAY)
+    assert totals(me) == []
+    assert set(mine) <= me.area.items.keys()
+
+
 async def test_deleting_the_data_deletes_its_versions_and_what_was_submitted_early(
     devices: Devices, skip: Skip
 ) -> None:

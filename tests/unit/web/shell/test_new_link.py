@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
@@ -15,6 +16,7 @@ from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
 from wraft.core.errors import StorageError, StorageInUse
 from wraft.core.memory import MemoryNetwork
+from wraft.core.unstable import MAX_METADATA_BYTES
 from wraft.storage import localstorage
 from wraft.transport.common import Durability, Kind, cluster_name, new_key
 from wraft.transport.common.unstable import durability_of
@@ -350,3 +352,18 @@ async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_aw
     ann.session.new_link.change_kind(Kind.KEPT)
     ann.page.draw("bar")
     assert ann.page.is_shown("make-link")
+
+
+@pytest.mark.parametrize("value", [b"%s", b'["%s",0,false]'], ids=["junk", "name"])
+async def test_a_member_that_fills_the_metadata_cannot_spoil_the_new_link(
+    devices: Devices, value: bytes
+) -> None:
+    ann, eve = await meet(devices, 2)
+    admin = eve.session.node.admin
+    free = MAX_METADATA_BYTES - len(msgspec.msgpack.encode(list(admin.metadata.items())))
+    await admin.set_metadata({"person:x": value % (b"x" * (free - 70))})
+    for _ in range(2):
+        make_link(ann)
+        await devices.restarts(ann)
+        await has_total(ann, 7)
+    assert "person:x" not in ann.session.node.admin.metadata

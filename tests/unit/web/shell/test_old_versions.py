@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import json
+from math import inf
 from typing import Any
 from unittest.mock import patch
 
 import anyio
+import msgspec
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
+from tests.unit.web.shell.test_daily_versions import totals
 from wraft.core._consensus import snapshots
+from wraft.core._state_machine.state_machine import _decode_snapshot
+from wraft.core._types import Release
 from wraft.core.errors import StorageFull
 from wraft.core.memory import MemoryNetwork
+from wraft.core.unstable import Timeline, Timer
 from wraft.web._shell.model import copies
 from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
+from wraft.web._shell.storage.data_file import encode_file
 from wraft.web.app import PageOptions
 
 
@@ -178,9 +186,10 @@ async def test_a_clone_whose_state_does_not_fit_keeps_its_journal(devices: Devic
     assert (clone.runner._after_stop, offered(clone)) == (None, 7)
 
 
-async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def send_snapshot(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, **changes: object
+) -> tuple[Browser, Browser]:
+    """Return a leader, and a device with a total of 7 that is about to get a doctored snapshot."""
     monkeypatch.setattr(snapshots, "TRAILING_BYTES", 0)
     leader = await devices.add(bootstrap=True)
     victim = await devices.add()
@@ -188,18 +197,71 @@ async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
     await victim.until(lambda: victim.app.member.state.total == 7)
     node, pair = leader.session.node, [one.session.node.node_id for one in (leader, victim)]
     devices.network.disconnect(*pair)
-    monkeypatch.setattr(node._machine, "snapshot", lambda: b"junk")
+    snapshot = node._machine.snapshot
+
+    def doctored() -> bytes:
+        return msgspec.msgpack.encode(replace(_decode_snapshot(snapshot()), **changes))
+
+    monkeypatch.setattr(node._machine, "snapshot", doctored)
     with anyio.fail_after(30):
         while node.status().log.first_index <= victim.app.member.status.log.last_index + 1:
             await node.propose(Add(1))
             node.admin.take_snapshot()
-    on_disk = dict(victim.area.items)
     devices.network.connect(*pair)
+    return leader, victim
+
+
+INVENTED = Release(999, "invented")
+
+
+@pytest.mark.parametrize("release", [None, INVENTED], ids=["no release", "invented release"])
+async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, release: Release | None
+) -> None:
+    changes = {"state": b"junk", "release": release, "written_by": release}
+    _, victim = await send_snapshot(devices, monkeypatch, **changes)
+    on_disk = dict(victim.area.items)
     await victim.until(lambda: victim.app.member.status.state.error is not None)
     await victim.page.finish()
     victim.area.items = on_disk  # as after killing the browser
     await devices.reload(victim)
-    assert victim.app.member.state.total == 0
+    assert victim.session.node.state.total == 0
     assert offered(victim) == 7
     delete(victim)
     assert not victim.page.is_shown("old-version")
+
+
+async def test_the_version_of_an_outdated_page_becomes_a_daily_one_once_the_page_is_current(
+    devices: Devices,
+) -> None:
+    browser = await devices.add(bootstrap=True)
+    await browser.app.member.propose(Add(7))
+    browser.session.copies.keep(lambda: browser.session.node.contents, "outdated")
+    await browser.app.member.propose(Add(-3))
+    assert offered(browser) == 7
+    await devices.reload(browser)
+    await browser.until(lambda: not browser.page.is_shown("old-version"))
+    assert 7 in totals(browser)
+
+
+@pytest.mark.parametrize(
+    "timeline",
+    [
+        Timeline(next_timer=0),
+        Timeline(next_timer=2**63),
+        Timeline(now=2.0**40),
+        Timeline(timers={5: Timer(inf, b""), -1: Timer(1e12, b""), 2**60: Timer(1e12, b"")}),
+    ],
+)
+async def test_no_snapshot_makes_a_saved_file_useless(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, timeline: Timeline
+) -> None:
+    leader, victim = await send_snapshot(devices, monkeypatch, timeline=timeline)
+    await victim.until(lambda: victim.app.member.state.total > 7)
+    await devices.close(leader)
+    total = victim.app.member.state.total
+    file = encode_file(victim.store.app, victim.session.node.contents)
+    await devices.open(victim, await victim.session.copies.restore(file))
+    await victim.until(lambda: victim.page.screen == "running")
+    await victim.app.member.propose(Add(1))
+    assert victim.app.member.state.total == total + 1

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 MAX_VERSIONS: Final = 5
 """Without a limit, another device could fill the whole site's storage."""
 
-Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
+Reason = Literal["replaced", "corrupt", "cloned", "unreadable", "outdated"]
 
 
 class Version(NamedTuple):
@@ -107,9 +107,10 @@ class Copies:
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state.error is not None and not status.applied_index
-            # A missing release is no loss: the updated page reads the snapshot.
-            if is_unreadable and not (was_unreadable or status.state.missing_release):
-                self.keep(lambda: node.contents, "unreadable")
+            if is_unreadable and not was_unreadable:
+                # An updated page will read it, unless the leader has invented the release.
+                is_outdated = status.state.missing_release
+                self.keep(lambda: node.contents, "outdated" if is_outdated else "unreadable")
             was_unreadable = is_unreadable
 
         node.observe_status(on_status)
@@ -124,8 +125,10 @@ class Copies:
         self._compared_at = status.applied_index if versions and self.missing else inf
         for version in versions:
             with suppress(Exception):  # The app's code may raise.
-                old = self.state_in(version.text)
-                if self.missing and not list(self.missing(read().state, old)):
+                if version.reason == "outdated" or (
+                    self.missing
+                    and not list(self.missing(read().state, self.state_in(version.text)))
+                ):
                     self.retire(version.text)
         self._changed()
 
@@ -189,7 +192,7 @@ class Copies:
             return False
         self._compared_at = inf  # The current state is the one that is about to be discarded.
         is_safe = is_nothing or self._store_version(text, reason)
-        if is_safe and reason in {"corrupt", "unreadable"}:  # `clear_member` flushes the others.
+        if is_safe and reason not in {"replaced", "cloned"}:  # `clear_member` flushes those.
             self._scheduler.spawn(self.store.flush())
         if self._waived == reason:
             is_safe, self._waived = True, ""

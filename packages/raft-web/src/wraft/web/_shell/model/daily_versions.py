@@ -12,7 +12,7 @@ from wraft.core import Status
 from wraft.core.unstable import Contents
 from wraft.storage.localstorage import QUOTA, Area, usage
 from wraft.storage.localstorage.unstable import keys_under
-from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, has_data
+from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, bookmarks_of, has_data
 from wraft.web._shell.storage.data_file import encode_file
 
 MAX_DAYS: Final = 31
@@ -78,12 +78,21 @@ class DailyVersions:
             self._area.removeItem(item)
 
     def trim(self) -> None:
-        """Remove the versions of all clusters that have expired, and the oldest that do not fit."""
+        """Remove the versions of all clusters that have expired, and the oldest that do not fit.
+
+        Clusters that the user has only visited yield first, as any site can redirect to its own.
+        """
         area, prefix = self._area, DAILY_VERSIONS.partition("{")[0]
         if not (items := keys_under(area, prefix)):
             return
         space = min(MAX_DAILY_UNITS, QUOTA // 2 - usage(area, "") + usage(area, prefix))
-        for item in sorted(items, key=saved_at, reverse=True):
+        used = tuple(
+            DAILY_VERSIONS.format(app=app, name=name)
+            for app in {item.split("/")[1] for item in items}
+            for name, bookmark in bookmarks_of(area, app).items()
+            if bookmark.used or bookmark.is_chosen or bookmark.moved_to
+        )
+        for item in sorted(items, key=lambda one: (not one.startswith(used), -saved_at(one))):
             size = len(item) + len(str(area.getItem(item)))
             if size <= space and time.time() - saved_at(item) <= MAX_DAYS * 24 * 3600:
                 space -= size

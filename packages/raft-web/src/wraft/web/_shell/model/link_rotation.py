@@ -27,7 +27,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final, Literal
 
-from msgspec import Struct
+from msgspec import Struct, json
 
 from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
 from wraft.core.errors import StateFailed, StorageFull, StorageInUse
@@ -36,6 +36,7 @@ from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, is_member, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
+from wraft.web._shell.storage.people import people_in
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -352,7 +353,8 @@ class LinkRotation:
         earlier = [(_secret_of(self._store.key), node.node_id), *self.notes.earlier.items()]
         pairs = [f"{_mask(secret, new.key, n)}:{who}" for n, (secret, who) in enumerate(earlier)]
         proofs = " ".join(pairs[:_MAX_EARLIER]).encode("latin-1")
-        metadata = {**self._identity.directory.metadata, EARLIER: proofs}
+        people = people_in(self._identity.directory.metadata).items()
+        metadata = {person: json.encode(one) for person, one in people} | {EARLIER: proofs}
         await self._store.flush()
         await new.recover()
         await node.admin.prepare_successor(

@@ -181,7 +181,7 @@ class ClusterStore:
 
     def find_bookmark(self) -> Bookmark | None:
         """Return the bookmark of this cluster, or None."""
-        return _bookmarks(self.area, self.app).get(self.name)
+        return bookmarks_of(self.area, self.app).get(self.name)
 
     def save_bookmark(self, **changes: object) -> None:
         """Create or change the bookmark, unless the link was replaced. Raises `StorageFull`."""
@@ -275,7 +275,7 @@ class ClusterStore:
 
     def others(self) -> list[ClusterStore]:
         """Return the other clusters that this browser has opened, or has typed something for."""
-        keys = {one.key for one in _bookmarks(self.area, self.app).values()}
+        keys = {one.key for one in bookmarks_of(self.area, self.app).values()}
         keys.update(_submitted(self.area, self.app).values())
         return [self.with_key(key) for key in sorted(keys - {self.key})]
 
@@ -444,7 +444,7 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
 
     :raises StorageError: the browser refuses to list its databases
     """
-    bookmarks = _bookmarks(area, app)
+    bookmarks = bookmarks_of(area, app)
     on_disk = await indexeddb.usage(browser, app)
     found = [
         StoredCluster(
@@ -462,7 +462,7 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
 
 def last_bookmark(area: Area, app: str) -> Bookmark | None:
     """Return the bookmark of the cluster that was used last, or None if there is no bookmark."""
-    return max(_bookmarks(area, app).values(), key=lambda one: one.used, default=None)
+    return max(bookmarks_of(area, app).values(), key=lambda one: one.used, default=None)
 
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
@@ -470,7 +470,7 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
 
     :raises StorageError: the browser refuses, or another tab uses the data
     """
-    for earlier, bookmark in _bookmarks(area, app).items():
+    for earlier, bookmark in bookmarks_of(area, app).items():
         if bookmark.is_hidden and cluster_name(bookmark.moved_to) == name:
             await delete_cluster(area, browser, app, earlier)
     localstorage.clear(area, app, name)  # first, because a journal does not start without its votes
@@ -496,7 +496,7 @@ def delete_pending_changes(area: Area, app: str, name: str) -> None:
         area.removeItem(key)
 
 
-def _bookmarks(area: Area, app: str) -> dict[str, Bookmark]:
+def bookmarks_of(area: Area, app: str) -> dict[str, Bookmark]:
     """Return the bookmarks by cluster name, skipping any that are invalid for their cluster."""
     prefix, found = _BOOKMARK.format(app=app, name=""), {}
     for key in keys_under(area, prefix):

@@ -12,6 +12,7 @@ file opens as a devices-only cluster, so that opening it never uploads private d
 from __future__ import annotations
 
 from contextlib import suppress
+from math import isfinite
 from typing import Annotated, Any, Final
 
 import msgspec
@@ -39,6 +40,7 @@ MAX_FILE_BYTES: Final = 128 * 1024 * 1024
 
 _MAX_QUOTED: Final = 100
 """How many characters of a file an error message quotes."""
+_MAX_TIME: Final = 2**33  # in the year 2242
 
 
 class BadFile(Exception):
@@ -49,7 +51,7 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     app: str
     state_version: Count
     kind: Kind = Kind.DEVICES
-    now: Annotated[float, msgspec.Meta(ge=0, le=2**53)] = 0.0
+    now: Annotated[float, msgspec.Meta(ge=0, le=_MAX_TIME)] = 0.0
     next_timer: Count = 1
     timers: dict[Count, Timer] = {}
     people: dict[Name, Listing] = {}
@@ -60,8 +62,11 @@ class _File(msgspec.Struct, frozen=True, omit_defaults=True):
 def encode_file(app: str, contents: Contents, kind: Kind = Kind.DEVICES) -> str:
     """Return the text of a file. Raises what the State's `snapshot` raises."""
     state, timeline, metadata = contents
-    timers = timeline.now, timeline.next_timer, timeline.timers
-    head = app, stored_version(state), kind, *timers, people_in(metadata)
+    # A malicious leader can set any numbers, but the file must open: it is the way to escape.
+    now = timeline.now if 0 <= timeline.now <= _MAX_TIME else 0.0
+    timers = {n: one for n, one in timeline.timers.items() if 0 < n < 2**52 and isfinite(one.when)}
+    next_timer = max(timeline.next_timer % 2**52, max(timers, default=0) + 1)
+    head = app, stored_version(state), kind, now, next_timer, timers, people_in(metadata)
     if isinstance(state, SnapshotState):
         file = _File(*head, snapshot=state.snapshot())
     elif fields := _exact_json(state):

@@ -6,6 +6,7 @@ from typing import Final
 
 import msgspec
 
+from wraft.core.unstable import MAX_METADATA_BYTES, MAX_NAME
 from wraft.transport.common import JsonDecoder
 
 PERSON: Final = "person:"
@@ -21,13 +22,20 @@ class Listing(msgspec.Struct, frozen=True, array_like=True):
 
 
 _decode_listing: Final = JsonDecoder(Listing).decode
+_RESERVED_BYTES: Final = 4096  # for the entries that a new link and its keepers add
 
 
 def people_in(metadata: Mapping[str, bytes]) -> dict[str, Listing]:
-    """Return the people that a cluster's metadata lists, by id."""
-    people = {}
+    """Return the people that a cluster's metadata lists, by id.
+
+    Any member can set metadata, so the result is limited to what a new cluster can start with.
+    """
+    people, space = {}, MAX_METADATA_BYTES - _RESERVED_BYTES
     for key, value in metadata.items():
-        if key.startswith(PERSON):
-            with suppress(msgspec.DecodeError):  # Any member can set metadata.
-                people[key] = _decode_listing(value)
+        if key.startswith(PERSON) and len(key) <= MAX_NAME:
+            with suppress(msgspec.DecodeError):
+                listing = _decode_listing(value)
+                size = len(msgspec.msgpack.encode((key, msgspec.json.encode(listing))))
+                if size <= space:
+                    people[key], space = listing, space - size
     return people

@@ -162,6 +162,7 @@ _SET_ASIDE: Final[dict[str, str]] = {
         "earlier version of this {noun}."
     ),
     "unreadable": "This device still has the last version of this {noun} that it could read.",
+    "outdated": "Until this page is updated, it keeps the last version that it could read.",
     "unstored": "This browser has no space to keep this version aside. Save it as a file.",
 }
 
