@@ -49,6 +49,7 @@ class Person:
         self._is_visiting = False
         """The tab shows a separate list, which is not the subject of the story."""
         self._has_fragile_changes = False
+        self._has_said_name = False
         self.is_misinformed = False
         """The page's claim about the server is older than a disaster, which it may not know of."""
         self._replaced = ""
@@ -130,6 +131,7 @@ class Person:
         raise Unavailable
 
     async def _say_name(self, dialog: Element) -> None:
+        self._has_said_name = True
         await self.device.enter(dialog.all("own-name")[0], self.name)
         await self._story.wait(GLANCE)
         if (await self.look()).text_of("confirm") == f"I am {self.name}":
@@ -209,7 +211,10 @@ class Person:
         before = (await self.look()).text_of("message")
         self._typed(f"{row.text}: {self.name}")
         await self.click(row.element.all("<button")[0])
-        await self.app()
+        page = await self.app()
+        if not self._has_said_name and not rows_of(page):
+            # The page is restarting. It did not get to ask for the name that a booking needs.
+            self._oracle.on_removed(f"{row.text}: {self.name}")
         await self._note_refusal(f"{row.text}: {self.name}", before)
 
     async def do_meddle(self, number: int) -> None:
@@ -491,6 +496,11 @@ class Person:
         if page.text_of("question-title").startswith("Replace the copy"):
             await self.press("confirm")
         page = await self.app()
+        if "first" in page.text_of("left-behind") and page.text_of("saving").startswith("Saved"):
+            await self.press("add-old-version")
+            if (await self.look()).find("confirm"):
+                await self.press("confirm")
+            page = await self.app()
         offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
         for name in *offers, "use-update":
             if page.find(name):

@@ -290,6 +290,9 @@ class Presenter:
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
+            has_old_version=bool(
+                link.left_behind and self.copies.missing and self.copies.set_aside()
+            ),
             offers_new_link=link.notes.offers,
             link_error=link.error,
             awaits_keepers=link.awaits_keepers,

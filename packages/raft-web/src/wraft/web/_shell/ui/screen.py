@@ -59,6 +59,7 @@ class Facts(NamedTuple):
     is_owner: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
+    has_old_version: bool = False  # from which items can be added, while there are such changes
     offers_new_link: bool = False
 
     estimate: StorageEstimate = StorageEstimate()
@@ -242,6 +243,7 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
             "This device has changes that it made under another link. If you add them, everybody "
             "who has this link will see them."
         )
+        text += " Add what is missing first, as they may build on it." * facts.has_old_version
         yield Banner("left-behind", text, {"add-left-behind": "Add them"})
     if is_usable and facts.awaits_keepers:
         text = "The server has not followed the new link yet. Keep this page open."
