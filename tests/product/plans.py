@@ -30,7 +30,8 @@ FEATURES = {
     "forks": "A.link own+offline+wait+wait+force+add+link+add online follow old",
     "strangers": "lure lure add+lure offline+add+close+online+lure own+link+wait+lure1 plant plant",
     "copies": "export version view",
-    "recovery": "wait+force offline+wait+wait+force+add online remove answer",
+    "recovery": "wait+force offline+wait+wait+force+add online remove answer "
+    "A.open+B.open+A.offline2+B.offline2+wait+wait+A.force+B.force+A.add+B.add",
     "claims": "add+trust wait+wait+trust own+kind+leave own+link+leave "
     "A.open+B.open+C.dead+rush A.open+B.dead+rush slow+rush",
     "restarts": "server.stop server.start server.start server.fill",

@@ -90,7 +90,7 @@ def test_the_bug_for_a_promise_applies_to_the_current_code(promise: str) -> None
 def test_a_random_plan_finds_a_planted_bug(
     promise: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("PRODUCT_SEEDS", "600")  # Forks are rare. The first failure ends the run.
+    monkeypatch.setenv("PRODUCT_SEEDS", "600")  # The first failure ends the run.
     checkout, bug = Checkout(tmp_path), planted_bug(promise)
     with checkout.planted(bug):
         _, output = checkout.pytest(f"tests/product/test_promises.py::{bug.test}")
