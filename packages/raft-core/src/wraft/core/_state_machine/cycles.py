@@ -7,6 +7,7 @@ encoded. For the same reason, recursive functions use comprehensions instead of 
 
 import gc
 import sys
+from collections.abc import Iterable
 from typing import Any, Final
 
 from msgspec import msgpack
@@ -31,6 +32,7 @@ def encode(value: object) -> bytes:
 
 
 def _search(value: Any, above: set[int]) -> None:
+    parts: Iterable[object]
     if isinstance(value, dict):
         parts = value.values()
     elif isinstance(value, (list, tuple, set, frozenset)):
