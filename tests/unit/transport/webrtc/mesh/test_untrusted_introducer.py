@@ -188,6 +188,25 @@ def test_no_single_frame_ends_a_connection(victim: str, peer: str) -> None:
         check_messages(*members.values())
 
 
+def test_an_answer_from_before_a_connection_does_not_end_it() -> None:
+    network = MaliciousNetwork(lambda _: [])
+    one, two = (SimulatedMember(network, name).start() for name in (ONE, TWO))
+    network.clock.run_for(4)
+
+    def withheld(*kinds: str) -> list[Signal]:
+        return [signal for signal in network.attacker.recorded if signal[2]["kind"] in kinds]
+
+    for kind in "wanted", "check":
+        network.attacker.forge(withheld(kind)[-1])
+    gone = withheld("gone")[-1]
+    network.attacker.attack = relay_unchanged
+    network.attacker.forge(*withheld("offer", "candidate"))
+    network.clock.wait_for(lambda: all_connected([one, two]), within=30)
+    network.attacker.forge(gone)
+    network.clock.run_for(30)
+    assert one.losses() == two.losses() == []
+
+
 def test_nothing_that_an_introducer_has_named_outlasts_it() -> None:
     network = SimulatedNetwork(introducers=2)
     hostile, _ = network.introducers.values()

@@ -6,7 +6,7 @@ import asyncio
 import gc
 import os
 import signal
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -153,6 +153,25 @@ async def test_an_oversized_packet_of_a_broker_is_never_parsed() -> None:
         finally:
             await member.close()
     assert not received
+
+
+async def test_an_abandoned_handshake_with_a_slow_broker_does_not_hold_its_thread() -> None:
+    began, ended = asyncio.Event(), asyncio.Event()
+
+    async def drip(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        began.set()
+        with closing(writer), suppress(ConnectionError):
+            while True:
+                writer.write(b"x")
+                await writer.drain()
+                await asyncio.sleep(0.05)
+        ended.set()
+
+    async with await asyncio.start_server(drip, "127.0.0.1", 0) as server:
+        member = Member(f"mqtt://127.0.0.1:{server.sockets[0].getsockname()[1]}")
+        await eventually(began.is_set)
+        await member.close()
+        await eventually(ended.is_set)
 
 
 async def test_a_broker_without_mqtt_5_is_refused() -> None:

@@ -247,7 +247,8 @@ class Mesh:
             return
         if self._authenticator.verify(sender, body):
             self._room.add(route, sender)
-            self._execute(self._negotiator.on_signal(now, sender, body))
+            if sender in self._room.peers:  # Otherwise nothing would report that it has left.
+                self._execute(self._negotiator.on_signal(now, sender, body))
         elif self._report_limiter.allows(now, sender):
             self._callbacks.emit(NotAuthenticated(sender))
 

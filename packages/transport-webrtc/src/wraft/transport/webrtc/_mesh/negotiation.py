@@ -424,6 +424,10 @@ class PeerNegotiation:
         """Tell the peer if its offer has no connection here."""
         if self.stage is not Stage.IDLE and self.offer == body.offer:
             return []
+        # It must never get one, or the introducer could use this answer to end it later.
+        self._seen.add(body.offer)
+        if self._pending is not None and self._pending.offer == body.offer:
+            self._pending = None
         return [SendBody(self.peer, Gone(body.offer))]
 
     def on_gone(self, now: float, body: Gone) -> list[Action]:

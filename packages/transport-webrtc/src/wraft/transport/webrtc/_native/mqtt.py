@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import socket
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import ExitStack, asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from functools import partial
 from typing import Any
 
@@ -87,7 +88,7 @@ class NativePlatform:
             tls_params=aiomqtt.TLSParameters() if address.uses_tls else None,
         )
         paho: Any = client._client
-        _close_if_handshake_fails(paho)
+        handshake = _Handshake(paho)
         paho._packet_handle = partial(_handle_packet, paho)
         opening = asyncio.create_task(client.__aenter__())
         try:
@@ -105,27 +106,48 @@ class NativePlatform:
         except aiomqtt.MqttError as error:
             raise ConnectionError(str(error)) from error
         finally:
+            if not opening.done():
+                handshake.abort()
+                opening.add_done_callback(lambda task: task.cancelled() or task.exception())
             # aiomqtt leaves the socket open if it was cancelled, or the broker is silent.
             opening.add_done_callback(lambda _: paho._sock_close())
 
 
-def _close_if_handshake_fails(paho: Any) -> None:
-    """paho-mqtt leaves a socket on which TLS or the WebSocket fails to the garbage collector."""
-    sockets, create_socket = ExitStack(), paho._create_socket
+class _Handshake:
+    """Tracks the sockets that paho-mqtt opens in a thread of asyncio's default executor.
 
-    def note(make: Callable[..., Any], *arguments: object, **options: object) -> object:
-        return sockets.enter_context(make(*arguments, **options))
+    paho leaves a socket on which TLS or the WebSocket fails to the garbage collector. Its timeout
+    applies to each byte, so a slow broker could hold all threads, which name lookups need too.
+    """
 
-    def create_or_close() -> object:
-        if (context := paho._ssl_context) is not None:  # aiomqtt makes it only now.
-            context.wrap_socket = partial(note, context.wrap_socket)
-        with sockets:
-            made = create_socket()
-            sockets.pop_all()
+    def __init__(self, paho: Any) -> None:
+        self._sockets: list[socket.socket] = []
+        self._is_aborted = False
+        paho._create_socket = partial(self._run, paho, paho._create_socket)
+        paho._create_socket_connection = partial(self._note, paho._create_socket_connection)
+
+    def abort(self) -> None:
+        """Make the thread's current or next read fail."""
+        self._is_aborted = True
+        for one in self._sockets:
+            with suppress(OSError):  # `SSLSocket.shutdown` would take its state from the thread.
+                socket.socket.shutdown(one, socket.SHUT_RDWR)
+
+    def _note(self, make: Callable[..., Any], *arguments: object, **options: object) -> object:
+        self._sockets.append(made := make(*arguments, **options))
+        if self._is_aborted:
+            self.abort()
         return made
 
-    paho._create_socket = create_or_close
-    paho._create_socket_connection = partial(note, paho._create_socket_connection)
+    def _run(self, paho: Any, create_socket: Callable[[], object]) -> object:
+        if (context := paho._ssl_context) is not None:  # aiomqtt makes it only now.
+            context.wrap_socket = partial(self._note, context.wrap_socket)
+        try:
+            return create_socket()
+        except BaseException:
+            for one in self._sockets:
+                one.close()
+            raise
 
 
 def _handle_packet(paho: Any) -> Any:

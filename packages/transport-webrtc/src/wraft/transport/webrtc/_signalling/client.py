@@ -47,7 +47,7 @@ MAX_DELAY = 10.0
 LOST_DELAY = 5.0
 """If the member was in the room, most likely all clients of the introducer are reconnecting. So the
 first attempts are spread evenly over these seconds, and half of them replace `FIRST_DELAY`."""
-REFUSED_DELAY = 60.0
+REFUSED_DELAY = 40.0
 """Seconds before retrying after a rejection, for example because the room is full."""
 RESET_BACKOFF_AFTER = 10.0
 """After these seconds in the room, earlier failures are forgotten."""
