@@ -420,8 +420,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a result that overflows fails its applied command",
         "test_a_result_that_cannot_be_encoded_is_lost_but_no_failure",
         "core/_state_machine/codec.py",
-        "encode(result)\n        except (TypeError, ValueError, OverflowError)",
-        "encode(result)\n        except (TypeError, ValueError)",
+        "encode(result)\n        except (TypeError, ValueError, OverflowError,",
+        "encode(result)\n        except (TypeError, ValueError,",
     ),
     Mutant(
         "the children of a script outlive its lock",

@@ -22,6 +22,7 @@ ALLOWED = {
     "web/_shell/ui/document.py": "shows the time of a daily version",
     "web/_shell/model/presence.py": "the order of announcements, also over a reload",
     "web/_shell/hosts/app_host.py": "when a list was last used",
+    "web/_shell/model/copies.py": "a cluster that starts from a file does not start in the future",
     "web/_shell/model/daily_versions.py": "the day of a daily version, and its expiry",
     "web/_shell/session/viewing.py": "the countdowns of a viewer",
     "web/_static/check.mjs": "the date of a report",

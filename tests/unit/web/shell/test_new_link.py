@@ -22,7 +22,7 @@ from wraft.transport.common import Durability, Kind, cluster_name, new_key
 from wraft.transport.common.unstable import durability_of
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import lost_majority
-from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation
+from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation, _mask, _secret_of
 from wraft.web._shell.storage import cluster_store
 from wraft.web._shell.storage.cluster_store import last_bookmark
 
@@ -354,16 +354,37 @@ async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_aw
     assert ann.page.is_shown("make-link")
 
 
-@pytest.mark.parametrize("value", [b"%s", b'["%s",0,false]'], ids=["junk", "name"])
+@pytest.mark.parametrize(
+    "key, value",
+    [("person:x", b"%s"), ("person:x", b'["%s",0,false]'), (EARLIER, b"0" * 64 + b":%s")],
+    ids=["junk", "name", "initiator"],
+)
 async def test_a_member_that_fills_the_metadata_cannot_spoil_the_new_link(
-    devices: Devices, value: bytes
+    devices: Devices, key: str, value: bytes
 ) -> None:
     ann, eve = await meet(devices, 2)
     admin = eve.session.node.admin
     free = MAX_METADATA_BYTES - len(msgspec.msgpack.encode(list(admin.metadata.items())))
-    await admin.set_metadata({"person:x": value % (b"x" * (free - 70))})
+    await admin.set_metadata({key: value % (b"x" * (free - 70 - len(value)))})
+    await ann.until(lambda: key in ann.session.node.admin.metadata)
     for _ in range(2):
         make_link(ann)
         await devices.restarts(ann)
         await has_total(ann, 7)
-    assert "person:x" not in ann.session.node.admin.metadata
+    assert sum(map(len, ann.session.node.admin.metadata.values())) < 1000
+
+
+async def test_a_visit_to_a_claimed_successor_takes_no_old_version_away(devices: Devices) -> None:
+    (ann,) = await meet(devices, 1)
+    assert ann.session.copies.keep(lambda: ann.session.node.contents, "replaced")
+    eve = Browser()
+    eve.network = devices._later_networks[eve.key]
+    await devices.reload(eve, bootstrap=True)
+    await eve.until(lambda: eve.page.screen == "running")
+    proof = _mask(_secret_of(devices.key), eve.key, 0)
+    await eve.session.node.admin.set_metadata({EARLIER: f"{proof}:x".encode()})
+    await devices.open(ann, eve.key)
+    await ann.until(lambda: ann.page.screen == "running" and ann.page.is_shown("old-version"))
+    await devices.open(ann, devices.key)
+    await has_total(ann, 7)
+    assert ann.session.copies.set_aside()

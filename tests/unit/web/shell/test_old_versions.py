@@ -250,6 +250,8 @@ async def test_the_version_of_an_outdated_page_becomes_a_daily_one_once_the_page
         Timeline(next_timer=0),
         Timeline(next_timer=2**63),
         Timeline(now=2.0**40),
+        Timeline(now=2.0**33 - 1e6),
+        Timeline(next_timer=2, timers={1: Timer(1e12, b"junk")}),
         Timeline(timers={5: Timer(inf, b""), -1: Timer(1e12, b""), 2**60: Timer(1e12, b"")}),
     ],
 )
@@ -265,3 +267,6 @@ async def test_no_snapshot_makes_a_saved_file_useless(
     await victim.until(lambda: victim.page.screen == "running")
     await victim.app.member.propose(Add(1))
     assert victim.app.member.state.total == total + 1
+    timeline = victim.session.node.contents.timeline
+    assert timeline.now < 2**32
+    assert not timeline.timers

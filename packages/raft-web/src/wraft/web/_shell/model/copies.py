@@ -11,13 +11,17 @@ daily version once the current state has everything in it.
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Callable
 from contextlib import suppress
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
+from msgspec import DecodeError
+
 from wraft.core import StorageError, prepare_bootstrap
 from wraft.core.errors import StorageFull, Superseded
+from wraft.core.unstable import Codec, Contents, Timeline
 from wraft.storage.localstorage.unstable import keys_under
 from wraft.transport.common import new_key, new_member_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
@@ -32,7 +36,6 @@ from wraft.web._shell.storage.data_file import decode_file, encode_file
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.core.unstable import Contents
     from wraft.web._shell.model.scheduler import Scheduler
     from wraft.web.app import MissingItems
 
@@ -55,10 +58,17 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
 
     :raises BadFile, StorageError: nothing is left of the cluster then
     """
-    contents = decode_file(text, new.app, empty)
+    state, old, metadata = decode_file(text, new.app, empty)
+    # The log's clock never goes back, and a timer that cannot be read would stop every member.
+    commands, timers = Codec(state).commands, {}
+    for number, timer in old.timers.items():
+        with suppress(DecodeError):
+            commands.decode_all([timer.command])
+            timers[number] = timer
+    timeline = Timeline(now=min(old.now, time.time()), next_timer=old.next_timer, timers=timers)
     member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:
-        await prepare_bootstrap(new.open(member), member, contents)
+        await prepare_bootstrap(new.open(member), member, Contents(state, timeline, metadata))
     except StorageError:
         await delete_cluster(new.area, new.browser, new.app, new.name)
         raise
@@ -152,7 +162,7 @@ class Copies:
             reason = "forked" if is_fork else item.rpartition("/")[2]
             if not self._store_version(str(old.area.getItem(item)), reason):
                 fits = False
-            elif not is_fork:
+            elif old.moved_to == self.store.key:  # A mere visit must not take it away.
                 old.area.removeItem(item)
         if self.missing and (contents := await old.salvage(self._make_state(), closer)):
             reason = "forked" if is_fork else "replaced"

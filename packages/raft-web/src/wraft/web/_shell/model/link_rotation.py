@@ -308,7 +308,7 @@ class LinkRotation:
     def note_predecessors(self, metadata: Mapping[str, bytes]) -> None:
         """Let forks find this cluster's changes. Call this before the user can make any."""
         text, key = metadata.get(EARLIER, b"").decode("latin-1"), self._store.key
-        pairs = enumerate(re.findall(r"([0-9a-f]{64}):(\S+)", text)[:_MAX_EARLIER])
+        pairs = enumerate(re.findall(r"([0-9a-f]{64}):(\S{1,128})", text)[:_MAX_EARLIER])
         self.note(earlier={_mask(proof, key, n): initiator for n, (proof, initiator) in pairs})
 
     def _related(self) -> list[ClusterStore]:
