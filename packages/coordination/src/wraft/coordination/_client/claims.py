@@ -33,6 +33,10 @@ class Claim(ABC, Generic[T]):
         self._start = SingleStart()
 
     @abstractmethod
+    async def acquire(self) -> object:
+        """Wait until the claim is granted."""
+
+    @abstractmethod
     def _request(self, lease: int, number: int) -> Acquire | Take:
         """Return the command that makes the claim."""
 
@@ -120,10 +124,11 @@ class Claim(ABC, Generic[T]):
             f"{why}: another program may have acquired it before this block ended", self
         )
 
-    async def _enter(self) -> T:
-        answer = await self._acquire()
+    async def __aenter__(self) -> Self:
+        """Wait for the lock or the item."""
+        await self.acquire()
         self._block.enter()
-        return answer
+        return self
 
     async def __aexit__(
         self,
@@ -181,11 +186,6 @@ class Lock(Claim[int]):
         """
         await self._release()
 
-    async def __aenter__(self) -> Self:
-        """Wait for the lock."""
-        self.token = await self._enter()
-        return self
-
     def _request(self, lease: int, number: int) -> Acquire:
         return Acquire(self.name, lease, number, self._limit, self._owner)
 
@@ -228,11 +228,6 @@ class TakenItem(Claim[Item]):
                 self,
             )
         return is_confirmed
-
-    async def __aenter__(self) -> Self:
-        """Wait for an item."""
-        self.value = (await self._enter()).value
-        return self
 
     def _request(self, lease: int, number: int) -> Take:
         return Take(self._queue, lease, number)
