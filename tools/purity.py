@@ -29,6 +29,7 @@ IMPURE = (
     "_journal.startup",
     "recovery",
     "_clients",
+    "_callbacks",
     "memory",
     "_determinism.__init__",
     "_determinism.constants",

@@ -22,8 +22,9 @@ from wraft.core.unstable import (
     Term,
     encode_header,
     encode_message,
+    resolve,
 )
-from wraft.keeper._copies import Limits, RejectionError, StoredCopy, Transaction
+from wraft.keeper._copies import Limits, RejectionError, StoredCopy
 from wraft.keeper._group_commit import GroupCommit, Job
 from wraft.transport.keeper.unstable import encode_frame, frames
 
@@ -147,15 +148,8 @@ class Viewers:
     async def _run(self, room: bytes, read: Callable[[StoredCopy | None], T]) -> T:
         """:raises RejectionError: the database has failed"""
         future: asyncio.Future[T | RejectionError] = self._loop.create_future()
-
-        def work(transaction: Transaction) -> T:
-            return read(transaction.peek(room))
-
-        def done(result: T | RejectionError) -> None:
-            if not future.cancelled():
-                future.set_result(result)
-
-        self._jobs.add(Job(room, work, done))
+        done = partial(resolve, future)
+        self._jobs.add(Job(room, lambda transaction: read(transaction.peek(room)), done))
         if isinstance(result := await future, RejectionError):
             raise result
         return result

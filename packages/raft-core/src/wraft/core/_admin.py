@@ -3,8 +3,10 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
+from functools import partial
 from secrets import randbits, token_hex
 
+from wraft.core._callbacks import resolve
 from wraft.core._checks import (
     check_flag,
     check_names,
@@ -404,12 +406,7 @@ class Admin:
 
     async def _operate(self, start: Callable[[OperationDone], str]) -> Index | NodeId:
         answered: asyncio.Future[Index | NodeId | RaftError] = self._running_loop().create_future()
-
-        def done(answer: Index | NodeId | RaftError) -> None:
-            if not answered.done():
-                answered.set_result(answer)
-
-        name = start(done)
+        name = start(partial(resolve, answered))
         try:
             answer = await answered
         finally:

@@ -5,14 +5,12 @@ import secrets
 from collections.abc import Callable
 from functools import partial
 from math import inf
-from typing import Final, TypeVar
+from typing import Final
 
 from wraft.core import Config, RaftError
-from wraft.core.unstable import APPLIED, NOT_LEADER, Answer, Outcome, Proposals, Proposed
+from wraft.core.unstable import APPLIED, NOT_LEADER, Answer, Outcome, Proposals, Proposed, resolve
 from wraft.node._service.messages import Answers, Applied, LeaderChanged, Propose, Welcome, encode
 from wraft.node._service.rights import session_name
-
-T = TypeVar("T")
 
 _CONFIG: Final = Config()
 """The members' limits, assuming that they use the defaults."""
@@ -55,7 +53,7 @@ class Batches:
     ) -> Outcome:
         """Propose an encoded command and return its outcome. Fails like `Node.propose`."""
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
-        now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
+        now, in_use, done = self._loop.time(), self._state_version, partial(resolve, answered)
         request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
         self._flush_soon()
         self._set_timer()
@@ -158,8 +156,3 @@ class Batches:
     def _cancel_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
-
-
-def _resolve(answered: asyncio.Future[T], answer: T) -> None:
-    if not answered.done():  # It may have been cancelled.
-        answered.set_result(answer)

@@ -39,6 +39,7 @@ from wraft.core.unstable import (
     app_name_of,
     call_cancellable,
     command_failure,
+    resolve,
 )
 from wraft.node._client.batches import Batches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
@@ -484,8 +485,7 @@ class Client(Generic[S_co]):
     def _on_welcome(self, welcome: Welcome) -> None:
         self._caller, rights = welcome.caller, welcome.rights
         self._access = None if rights.is_all else Access(welcome.caller, rights.read, rights.write)
-        if not self._welcomed.done():
-            self._welcomed.set_result(None)
+        resolve(self._welcomed, None)
         if not welcome.cluster:
             self._reconnection.leave("it is not in a cluster yet (`wraft init` creates one)")
         elif refusal := _why_refused(welcome, *self._cluster):
@@ -794,7 +794,7 @@ class Reconnection:
     def leave(self, reason: str) -> None:
         """Switch to another member, ignoring any further messages from this one."""
         if self._ended is not None:
-            _end(self._ended, reason)
+            resolve(self._ended, reason)
 
     async def run(self) -> None:
         """Reconnect forever, with backoff."""
@@ -816,7 +816,7 @@ class Reconnection:
                 self._on_message(message)
 
         try:
-            connection = await self._connector.connect(on_message, partial(_end, ended))
+            connection = await self._connector.connect(on_message, partial(resolve, ended))
         except OSError as error:
             self.error = str(error)
             self._on_failed(error)
@@ -830,11 +830,6 @@ class Reconnection:
             self._connection = self._ended = None
             connection.close("the client has left")
             self._on_lost()
-
-
-def _end(ended: asyncio.Future[str], reason: str) -> None:
-    if not ended.done():
-        ended.set_result(reason)
 
 
 class LoopThread:

@@ -16,6 +16,7 @@ one, and continue only if the journal still ends with the block that this window
 import asyncio
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from typing import Any, TypeVar
 
 import msgspec
@@ -23,6 +24,7 @@ from msgspec import Struct
 
 from wraft.core import Journal, MsgpackDecoder, StorageError
 from wraft.core.errors import JournalDamaged
+from wraft.core.unstable import resolve
 from wraft.storage.indexeddb._browser import OTHER_WRITER, Browser, damaged, storage_error
 from wraft.storage.indexeddb._connection import (
     ConnectionDropped,
@@ -458,18 +460,10 @@ class SyncedRecordStore:
         :param number: higher than that of the last incarnation
         :raises StorageError: the browser refuses it
         """
-        stored: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-
-        def done(error: Exception | None) -> None:
-            if stored.done():
-                return
-            if error is None:
-                stored.set_result(None)
-            else:
-                stored.set_exception(error)
-
-        self._put(SyncedData(number, self._data.record), done)
-        await stored
+        stored: asyncio.Future[Exception | None] = asyncio.get_running_loop().create_future()
+        self._put(SyncedData(number, self._data.record), partial(resolve, stored))
+        if (error := await stored) is not None:
+            raise error
 
     def put(self, record: bytes, done: Done) -> None:
         """Replace the record. Calls `done` as `IndexedDbStorage.append` does."""

@@ -14,6 +14,7 @@ from typing import TypeVar
 from msgspec import Struct
 
 from wraft.core import InvalidConfig, Journal, StorageError
+from wraft.core.unstable import resolve
 from wraft.storage.sqlite._database import Database
 from wraft.storage.sqlite._journal import storage_error
 
@@ -235,13 +236,13 @@ class Writer:
         try:
             journal = self._database.read()
         except Exception as error:  # noqa: BLE001  `loaded` raises it
-            self._call_in_loop(_resolve, self.stopped, None)
+            self._call_in_loop(resolve, self.stopped, None)
             self._call_in_loop(_fail, self.loaded, storage_error(error, self._database.path))
         else:
-            self._call_in_loop(_resolve, self.loaded, journal)
+            self._call_in_loop(resolve, self.loaded, journal)
             self._serve()
             self._database.close()
-            self._call_in_loop(_resolve, self.stopped, None)
+            self._call_in_loop(resolve, self.stopped, None)
 
     def _serve(self) -> None:
         try:
@@ -285,11 +286,6 @@ class Writer:
             self._loop.call_soon_threadsafe(callback, *arguments)
         except RuntimeError:
             return  # The event loop is closed, so no caller is left.
-
-
-def _resolve(future: asyncio.Future[_T], result: _T) -> None:
-    if not future.done():
-        future.set_result(result)
 
 
 def _fail(future: asyncio.Future[_T], error: Exception) -> None:
