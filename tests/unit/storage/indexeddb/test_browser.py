@@ -10,8 +10,9 @@ import pytest
 from tests.fakes.indexeddb import FakeJsError
 from wraft.core import StorageError
 from wraft.core.errors import StorageFailed, StorageFull, UnsupportedVersion
+from wraft.core.unstable import call_each
 from wraft.storage.indexeddb import this_browser
-from wraft.storage.indexeddb.unstable import call_each, storage_error
+from wraft.storage.indexeddb.unstable import storage_error
 
 
 class Page(ModuleType):

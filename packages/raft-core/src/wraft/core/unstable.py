@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING
 
-from wraft.core._callbacks import resolve
+from wraft.core._callbacks import call_each, resolve
 from wraft.core._checks import (
     check_flag,
     check_methods,

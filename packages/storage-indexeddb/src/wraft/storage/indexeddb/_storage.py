@@ -14,17 +14,17 @@ one, and continue only if the journal still ends with the block that this window
 """
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec import Struct
 
 from wraft.core import Journal, MsgpackDecoder, StorageError
 from wraft.core.errors import JournalDamaged
-from wraft.core.unstable import resolve
+from wraft.core.unstable import call_each, resolve
 from wraft.storage.indexeddb._browser import OTHER_WRITER, Browser, damaged, storage_error
 from wraft.storage.indexeddb._connection import (
     ConnectionDropped,
@@ -339,20 +339,6 @@ class IndexedDbStorage:
 
 def _not_bytes(record: object) -> TypeError:
     return TypeError(f"record must be bytes, not {type(record).__name__}")
-
-
-T = TypeVar("T")
-
-
-def call_each(callbacks: Iterable[Callable[[T], object]], argument: T) -> None:
-    """Call each callback. Exceptions go to the event loop, so that they cannot stop the storage."""
-    for callback in callbacks:
-        try:
-            callback(argument)
-        except Exception as error:  # noqa: BLE001  the others must still be called
-            asyncio.get_running_loop().call_exception_handler(
-                {"message": "the done callback of a write failed", "exception": error}
-            )
 
 
 ASK_EVERY = 1024 * 1024

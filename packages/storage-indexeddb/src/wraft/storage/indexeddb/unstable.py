@@ -11,4 +11,4 @@ from wraft.storage.indexeddb._journal import (
     only_member,
     synced_name,
 )
-from wraft.storage.indexeddb._storage import SyncedRecordStore, call_each
+from wraft.storage.indexeddb._storage import SyncedRecordStore

@@ -14,7 +14,7 @@ from typing import TypeVar
 from msgspec import Struct
 
 from wraft.core import InvalidConfig, Journal, StorageError
-from wraft.core.unstable import resolve
+from wraft.core.unstable import call_each, resolve
 from wraft.storage.sqlite._database import Database
 from wraft.storage.sqlite._journal import storage_error
 
@@ -221,15 +221,6 @@ class Writer:
         while self._new:
             self._queue.put(self._new.popleft())
 
-    def _finish(self, dones: list[Done], failure: StorageError | None) -> None:
-        for done in dones:
-            try:
-                done(failure)
-            except Exception as error:  # noqa: BLE001  the others must still be called
-                asyncio.get_running_loop().call_exception_handler(
-                    {"message": "the done callback of a write failed", "exception": error}
-                )
-
     # --- in the thread -------------------------------------------------------------------------
 
     def _run(self) -> None:
@@ -276,7 +267,7 @@ class Writer:
                     self._database.write(checkpoint, records)
                 except Exception as error:  # noqa: BLE001  each `done` receives it
                     self._error = storage_error(error, self._database.path)
-            self._call_in_loop(self._finish, dones, self._error)
+            self._call_in_loop(call_each, dones, self._error)
             if self._database.is_log_long:
                 self._database.merge_log()
         return job is not None
