@@ -114,7 +114,7 @@ async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.Monke
 
     async with cluster() as members, members.client(timeout=3) as client:
         monkeypatch.setattr(client_server, "app_name_of", once_another)
-        (served,) = members.members[0].client_server._served
+        (served,) = members.members[0].client_server.served
         served.close("the client has to connect again")
         await Cluster(client).put("k", "v")
 

@@ -178,7 +178,7 @@ async def test_a_client_is_served_beyond_the_lease_while_its_member_has_a_leader
     now = 0.0
     monkeypatch.setattr(client_server, "monotonic", lambda: now)
     async with cluster() as members, staying_at(members.addresses[0], members.token) as ends:
-        clients = members.members[0].client_server._served
+        clients = members.members[0].client_server.served
         await eventually(lambda: bool(clients))
         (served,) = clients
         for _ in range(2):

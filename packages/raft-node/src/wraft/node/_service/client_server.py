@@ -102,18 +102,18 @@ class ClientServer:
 
     def __init__(self, handle: Handle) -> None:
         self.handle = handle
-        self._node: Node[Any] | None = None
+        self.node: Node[Any] | None = None
         self.queries: Queries | None = None
-        self._served: set[ServedClient] = set()
+        self.served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
-        self._node, self.queries = node, Queries(node)
+        self.node, self.queries = node, Queries(node)
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
-        gate = _Gate(node, self.serve, self._served)
+        gate = _Gate(node, self)
         for transport in transports:
             if isinstance(transport, ServingTransport):
                 transport.serve_clients(gate.serve, gate.admit)
@@ -121,20 +121,12 @@ class ClientServer:
     def serve(self, connection: Connection, caller: Caller) -> ServedClient:
         """Serve a client that has connected. Before `start`, only commands are served."""
         budget = self._budgets.setdefault(caller.id, Budget()) if caller.id else Budget()
-        served = ServedClient(
-            self._node,
-            connection,
-            caller,
-            budget,
-            queries=self.queries,
-            handle=self.handle,
-            forget=self._served.discard,
-        )
-        self._served.add(served)
+        served = ServedClient(self, connection, caller, budget)
+        self.served.add(served)
         return served
 
     def _on_status(self, status: Status) -> None:
-        clients = (served for served in tuple(self._served) if served.is_client)
+        clients = (served for served in tuple(self.served) if served.is_client)
         if status.error is not None or status.state.error is not None:
             # Other members can serve the clients. Commands get the response of this one.
             for served in clients:
@@ -149,20 +141,11 @@ class ClientServer:
 
 
 class _Gate:
-    """Admits network clients, and serves each one for as long as its token is known to be valid.
+    """Admits network clients, and serves each one for as long as its token is known to be valid."""
 
-    :param served: all clients of the member
-    """
-
-    def __init__(
-        self,
-        node: Node[Any],
-        serve: Callable[[Connection, Caller], ServedClient],
-        served: set[ServedClient],
-    ) -> None:
+    def __init__(self, node: Node[Any], server: ClientServer) -> None:
         self._node = node
-        self._serve = serve
-        self._served = served
+        self._server = server
         self._holders: set[ServedClient] = set()
         """The clients that authenticated with a token."""
         self._tokens = Tokens(node)
@@ -185,13 +168,13 @@ class _Gate:
     def serve(self, connection: ClientConnection) -> ServedClient:
         """Serve an authenticated client."""
         if not connection.token:
-            return self._serve(
+            return self._server.serve(
                 connection, Caller("", f"the cluster key from {connection.host}", ALL_RIGHTS)
             )
         token = self._tokens.find(connection.token)
         name = f" ({token.name})" if token and token.name else ""
         by = f"token {connection.token}{name} from {connection.host}"
-        served = self._serve(
+        served = self._server.serve(
             connection, Caller(connection.token, by, token.rights if token else Rights())
         )
         self._holders.add(served)
@@ -243,7 +226,7 @@ class _Gate:
                 self._renewing = asyncio.create_task(self._confirm())
 
     def _review_all(self) -> None:
-        self._holders &= self._served
+        self._holders &= self._server.served
         for served in self._holders:
             self._review(served)
 
@@ -271,31 +254,21 @@ class ServedClient:
     """
 
     def __init__(
-        self,
-        node: Node[Any] | None,
-        connection: Connection,
-        caller: Caller,
-        budget: Budget,
-        *,
-        queries: Queries | None,
-        handle: Handle,
-        forget: Callable[[ServedClient], None],
+        self, server: ClientServer, connection: Connection, caller: Caller, budget: Budget
     ) -> None:
         self.caller = caller
-        self._guard = Guard(caller, None if node is None else node.state)
+        self._server = server
+        self._node = server.node
+        self._guard = Guard(caller, None if self._node is None else self._node.state)
         self._is_limited = not caller.rights.is_all
-        self._node = node
         self._connection = connection
         self._budget = budget
         self._turns = asyncio.Lock()
-        self._handle_request = handle
         self._is_closing = False
         self._until = inf
         self._dismissal = ""
-        self._forget = forget
         self._port: ClientPort | None = None
         self._node_connection: NodeConnection | None = None
-        self._custom = queries
         self._has_read = False
         """Whether this member is known to have everything that the client saw elsewhere."""
         self._queries: dict[int, asyncio.Task[None]] = {}
@@ -339,7 +312,7 @@ class ServedClient:
         self.on_closed()
 
     def on_closed(self) -> None:
-        self._forget(self)
+        self._server.served.discard(self)
         if self._port is not None:
             self._port.close()
         for task in self._queries.values():
@@ -425,7 +398,7 @@ class ServedClient:
 
     async def _respond(self, number: int, data: bytes) -> None:
         async def respond() -> bytes:
-            return encode(await self._handle_request(data, self._guard))
+            return encode(await self._server.handle(data, self._guard))
 
         response = None
         try:
@@ -460,7 +433,7 @@ class ServedClient:
 
     async def _answer_custom(self, node: Node[Any], ask: Ask) -> bytes:
         self._guard.check_whole_state()
-        queries = cast("Queries", self._custom)
+        queries = cast("Queries", self._server.queries)
         try:
             decode = queries.codec.decode_query
             query = queries.limit(ask.method, lambda: decode(ask.method, ask.query), ask.query)
