@@ -65,7 +65,7 @@ async def test_a_partition_loses_messages_unnoticed_until_it_heals(
     assert b.received == []
     assert c.received == [("b", b"same group")]
     assert a.peers == {"b", "c"}
-    partitions.heal()
+    partitions.split(())
     assert a.send("b", b"healed")
     await deliver()
     assert b.received == [("a", b"healed")]

@@ -219,7 +219,7 @@ class LocalCluster(Generic[S_co]):
 
     def __getitem__(self, number: int) -> Node[S_co]:
         """Return a member's node, or raise `LookupError` if it is not running."""
-        return self._member(number).node
+        return self._member(number).member.node
 
     @property
     def running(self) -> list[int]:
@@ -355,7 +355,7 @@ class LocalCluster(Generic[S_co]):
 
     def heal(self) -> None:
         """End the partition."""
-        self._partitions.heal()
+        self._partitions.split(())
 
     # ---------------------------------------------------------------------------------- waiting
 
@@ -486,14 +486,10 @@ class RunningMember(Generic[S_co]):
     """A member whose block is entered and left by one task, as anyio's cancel scopes require."""
 
     def __init__(self, member: Member[S_co]) -> None:
-        self._member = member
+        self.member = member
         self._stop_requested = asyncio.Event()
         self._started: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._task = asyncio.create_task(self._run())
-
-    @property
-    def node(self) -> Node[S_co]:
-        return self._member.node
 
     async def start(self) -> None:
         """Wait until the member runs. If it cannot start, clean up and raise the error."""
@@ -509,7 +505,7 @@ class RunningMember(Generic[S_co]):
 
     async def _run(self) -> None:
         try:
-            async with self._member:
+            async with self.member:
                 self._started.set_result(None)
                 await self._stop_requested.wait()
         except Exception as error:
@@ -534,9 +530,6 @@ class Partitions:
 
     def split(self, groups: Iterable[Iterable[NodeId]]) -> None:
         self._groups = {member: number for number, group in enumerate(groups) for member in group}
-
-    def heal(self) -> None:
-        self._groups = {}
 
     def kill(self, member: NodeId) -> None:
         """Drop all messages to and from a member until its transport starts again.

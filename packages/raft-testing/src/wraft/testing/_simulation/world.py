@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Collection
+from functools import partial
 from random import Random
 
 from wraft.core import PROCESS, Role
@@ -155,7 +156,8 @@ class SimulatedWorld:
 
     def _require_progress(self) -> None:
         """Require the members to converge and serve their clients, now that faults have ended."""
-        self._run_until(self._has_converged, "all members have applied the same log")
+        converged = partial(has_converged, self.cluster)
+        self._run_until(converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
         self._resolve_doubts()
         self.writers.call_everywhere()
@@ -166,7 +168,7 @@ class SimulatedWorld:
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
         if self.cluster.profile.state_timers or self.cluster.profile.state_context:
             self._run_until(self._have_timers_ended, "all timers of the state have ended")
-        self._run_until(self._has_converged, "all members have applied the last writes")
+        self._run_until(converged, "all members have applied the last writes")
         check_states(self.cluster)
         self.queue_writers.check()
         self.edits.check()
@@ -186,9 +188,6 @@ class SimulatedWorld:
         end = self.cluster.now + self.cluster.config.storage_timeout
         self._run_until(lambda: self.cluster.now > end, "late verdicts have arrived")
         self._run_until(self.corruptions.are_repaired, "all states stay repaired", limit_factor=3)
-
-    def _has_converged(self) -> bool:
-        return has_converged(self.cluster)
 
     def _have_timers_ended(self) -> bool:
         members, retired = self.cluster.members, self.cluster.retired

@@ -345,12 +345,8 @@ def _write_static(out: SiteFolder, preact: Path) -> str:
 
 def _write_file(out: SiteFolder, app: App, file: Path) -> str:
     """Write a style, script or picture of an app; return its path."""
-    return _write_versioned(out, f"{app.name}-{file.name}", file.read_bytes())
-
-
-def _write_versioned(out: SiteFolder, name: str, content: bytes) -> str:
-    """Write a file into a folder that is named by its content; return its path."""
-    path = f"static/{digest(content)}/{name}"
+    content = file.read_bytes()
+    path = f"static/{digest(content)}/{app.name}-{file.name}"
     out.write(path, content)
     return path
 
@@ -476,12 +472,6 @@ class SiteFolder:
         self._write_manifest(self._written)
 
     def _write(self, name: str, data: bytes) -> None:
-        path = self._path(name)
-        if not path.is_file() or path.read_bytes() != data:
-            path.write_bytes(data)
-            self.changed += 1
-
-    def _path(self, name: str) -> Path:
         self._written.add(name)
         path = self.folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -489,7 +479,9 @@ class SiteFolder:
             # Listed before it is written, so that an interrupted build leaves no unlisted file.
             self._before.add(name)
             self._write_manifest(self._before)
-        return path
+        if not path.is_file() or path.read_bytes() != data:
+            path.write_bytes(data)
+            self.changed += 1
 
     def _write_manifest(self, names: set[str]) -> None:
         (self.folder / MANIFEST).write_text(json.dumps(sorted(names)), encoding="utf-8")
