@@ -384,18 +384,18 @@ class _Change:
     error: RaftError | None = None
 
 
+@dataclass(eq=False)
 class _Answer:
     """The outcome of a command. Awaiting it is optional."""
 
-    def __init__(self, result: object = None, error: BaseException | None = None) -> None:
-        self._result = result
-        self._error = error
+    result: object = None
+    error: BaseException | None = None
 
     def __await__(self) -> Any:
         yield from ()
-        if self._error is not None:
-            raise self._error
-        return self._result
+        if self.error is not None:
+            raise self.error
+        return self.result
 
 
 class _Room:

@@ -758,6 +758,7 @@ class Connector(Protocol):
         ...
 
 
+@dataclass(eq=False)
 class Reconnection:
     """Keeps a client connected, switching members when a connection is lost. Runs until cancelled.
 
@@ -767,24 +768,15 @@ class Reconnection:
     :param on_failed: called with the error after each attempt that failed
     """
 
-    def __init__(
-        self,
-        connector: Connector,
-        hello: bytes,
-        *,
-        on_message: Callable[[bytes], None],
-        on_lost: Callable[[], None],
-        on_failed: Callable[[OSError], None],
-    ) -> None:
-        self.error = ""
-        """Why the latest connection has ended, or could not be made."""
-        self._connector = connector
-        self._hello = hello
-        self._on_message = on_message
-        self._on_lost = on_lost
-        self._on_failed = on_failed
-        self._connection: Connection | None = None
-        self._ended: asyncio.Future[str] | None = None
+    connector: Connector
+    hello: bytes
+    on_message: Callable[[bytes], None]
+    on_lost: Callable[[], None]
+    on_failed: Callable[[OSError], None]
+    error: str = ""
+    """Why the latest connection has ended, or could not be made."""
+    _connection: Connection | None = None
+    _ended: asyncio.Future[str] | None = None
 
     def send(self, message: bytes) -> None:
         """Send a message, if a member is connected. Disconnect if the send buffer is full."""
@@ -813,23 +805,23 @@ class Reconnection:
 
         def on_message(message: bytes) -> None:
             if not ended.done():
-                self._on_message(message)
+                self.on_message(message)
 
         try:
-            connection = await self._connector.connect(on_message, partial(resolve, ended))
+            connection = await self.connector.connect(on_message, partial(resolve, ended))
         except OSError as error:
             self.error = str(error)
-            self._on_failed(error)
+            self.on_failed(error)
             return
         self._connection, self._ended = connection, ended
         try:
-            self.send(self._hello)
+            self.send(self.hello)
             self.error = await ended
             _log.info("the client is disconnecting from its member: %s", self.error)
         finally:
             self._connection = self._ended = None
             connection.close("the client has left")
-            self._on_lost()
+            self.on_lost()
 
 
 class LoopThread:

@@ -6,6 +6,7 @@ import asyncio
 import secrets
 from collections import deque
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Final
 
 from wraft.transport.common import ConnectionSettings
@@ -166,38 +167,27 @@ async def _resolve(address: Address) -> list[Address]:
         return [Address(host, port) for _, host, port in await Resolver().resolve(address)]
 
 
+@dataclass(eq=False, repr=False)
 class _Attempt:
     """One attempt to connect, and the connection that it leads to: a `ConnectionOwner`."""
 
-    def __init__(
-        self,
-        address: Address,
-        endpoint: Address | None,
-        own: str,
-        prover: ClientToken | Keyring,
-        settings: ConnectionSettings,
-        *,
-        learn: Callable[[Mapping[str, Addresses]], None],
-        on_message: Callable[[bytes], None],
-        on_ended: Callable[[str], None],
-    ) -> None:
-        self.address = address
-        self.endpoint = endpoint
-        """The IP address to connect to; None until the name is resolved."""
-        self.is_refused = False
-        """The other end has a different cluster key, or does not know the token."""
-        self.token_ended = ""
-        """Why the token is not valid any more, if a member has said so with its proof."""
-        self._own = own
-        self._prover = prover
-        self._settings = settings
-        self._learn = learn
-        self._on_message = on_message
-        self._on_ended = on_ended
-        self._loop = asyncio.get_running_loop()
-        self._client_connection: ClientConnection | None = None
-        self._is_ready = False
-        self._timer: asyncio.TimerHandle | None = None
+    address: Address
+    endpoint: Address | None
+    """The IP address to connect to; None until the name is resolved."""
+    own: str
+    prover: ClientToken | Keyring
+    settings: ConnectionSettings
+    learn: Callable[[Mapping[str, Addresses]], None]
+    on_message: Callable[[bytes], None]
+    on_ended: Callable[[str], None]
+    is_refused: bool = False
+    """The other end has a different cluster key, or does not know the token."""
+    token_ended: str = ""
+    """Why the token is not valid any more, if a member has said so with its proof."""
+    _loop: asyncio.AbstractEventLoop = field(default_factory=asyncio.get_running_loop)
+    _client_connection: ClientConnection | None = None
+    _is_ready: bool = False
+    _timer: asyncio.TimerHandle | None = None
 
     async def connect(self, tls: Tls) -> ClientConnection:
         """Connect, and wait until the connection is ready.
@@ -218,32 +208,32 @@ class _Attempt:
         """See `ConnectionOwner`. A client accepts none."""
 
     def on_encrypted(self, connection: TlsConnection) -> None:
-        if isinstance(self._prover, ClientToken):
-            connection.send_control(encode_hello(self._prover, self._own, *connection.ends))
+        if isinstance(self.prover, ClientToken):
+            connection.send_control(encode_hello(self.prover, self.own, *connection.ends))
             return
         identity = Identity(
-            role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
+            role=CLIENT, member=self.own, process=self.own, connection=secrets.token_hex(8)
         )
         connection.send_control(
-            self._prover.prover_of(connection.protocol).encode(identity, *connection.ends)
+            self.prover.prover_of(connection.protocol).encode(identity, *connection.ends)
         )
 
     def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         if connection.is_proved:
-            self._learn(decode_info(frame).book)
+            self.learn(decode_info(frame).book)
             return
         member = self._recognize(connection, frame)
         connection.is_proved = True
         self._client_connection = ClientConnection(
             connection,
-            own=self._own,
+            own=self.own,
             peer=member,
-            settings=self._settings,
+            settings=self.settings,
             clock=self._loop.time,
             on_connected=self._connected,
             on_ended=self._ended,
         )
-        self._client_connection.on_message = self._on_message
+        self._client_connection.on_message = self.on_message
         self._tick()
 
     def _recognize(self, connection: TlsConnection, frame: bytes) -> str:
@@ -251,19 +241,19 @@ class _Attempt:
 
         :raises FrameError: it is not a member, or rejects this client
         """
-        if not isinstance(self._prover, ClientToken):
+        if not isinstance(self.prover, ClientToken):
             try:
-                prover = self._prover.prover_of(connection.protocol)
+                prover = self.prover.prover_of(connection.protocol)
                 identity = prover.decode(frame, *connection.ends)
             except NotAccepted:
                 self.is_refused = True
                 raise
             return identity.member
-        answer = decode_answer(frame, self._prover, self._own, *connection.ends)
+        answer = decode_answer(frame, self.prover, self.own, *connection.ends)
         if answer.member is not None:
             return answer.member
-        self._learn(answer.book)
-        reason = answer.verdict.explain(self._prover.id)
+        self.learn(answer.book)
+        reason = answer.verdict.explain(self.prover.id)
         self.is_refused = answer.verdict is not Verdict.UNAVAILABLE
         if answer.verdict in {Verdict.REVOKED, Verdict.EXPIRED}:
             self.token_ended = reason
@@ -282,12 +272,12 @@ class _Attempt:
 
     def _ended(self, reason: str) -> None:
         if self._is_ready:
-            self._on_ended(reason)
+            self.on_ended(reason)
 
     def _tick(self) -> None:
         if self._client_connection is not None:
             self._client_connection.tick(self._loop.time())
-        self._timer = self._loop.call_later(self._settings.ping_interval, self._tick)
+        self._timer = self._loop.call_later(self.settings.ping_interval, self._tick)
 
 
 async def _end(attempts: Collection[asyncio.Task[ClientConnection]]) -> None:

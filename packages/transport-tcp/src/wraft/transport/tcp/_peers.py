@@ -8,6 +8,7 @@ it never abandons a good connection for one that was started earlier.
 """
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
@@ -42,22 +43,18 @@ TcpEvent = (
 _SUPERSEDED: Final = bytes([SUPERSEDED])
 
 
+@dataclass(eq=False)
 class Peering:
-    """A connection to a peer.
+    """A connection to a peer."""
 
-    :param identity: the peer's
-    :param name: the connection's, which the server has chosen
-    """
-
-    def __init__(
-        self, connection: TlsConnection, identity: Identity, name: str, protocol: PeerProtocol
-    ) -> None:
-        self.connection = connection
-        self.identity = identity
-        self.name = name
-        self.protocol = protocol
-        self.info: PeerInfo | None = None
-        """What the peer said last."""
+    connection: TlsConnection
+    identity: Identity
+    """The peer's."""
+    name: str
+    """The connection's, which the server has chosen."""
+    protocol: PeerProtocol
+    info: PeerInfo | None = None
+    """What the peer said last."""
 
     @property
     def peer(self) -> str:

@@ -14,6 +14,7 @@ import re
 import socket
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import partial
 from http import HTTPStatus
 from pathlib import Path
@@ -50,6 +51,7 @@ _TYPES: Final = {  # The machine's own table may lack some.
 }
 
 
+@dataclass
 class Site:
     """Serves the files in a folder, whose contents may change while it runs.
 
@@ -59,25 +61,16 @@ class Site:
     :param parent: another origin that may show the pages in a frame
     """
 
-    def __init__(
-        self,
-        folder: Path,
-        files: Mapping[str, bytes],
-        hosts: Sequence[str] = (),
-        *,
-        has_keeper: bool = False,
-        parent: str = "",
-    ) -> None:
-        self._folder = folder
-        self._files = files
-        self._hosts = hosts
-        self._has_keeper = has_keeper
-        self._policy = f"frame-ancestors 'self' {parent}".strip()
+    folder: Path
+    files: Mapping[str, bytes]
+    hosts: Sequence[str] = ()
+    has_keeper: bool = False
+    parent: str = ""
 
     async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
         """Yield the response in pieces."""
         status, headers, body = self._find(request)
-        headers["Content-Security-Policy"] = self._policy
+        headers["Content-Security-Policy"] = f"frame-ancestors 'self' {self.parent}".strip()
         with body:
             if status is not HTTPStatus.NOT_MODIFIED:
                 headers["Content-Length"] = str(body.seek(0, os.SEEK_END))
@@ -92,24 +85,24 @@ class Site:
         escaped, mark, query = request.path.partition("?")
         path = unquote(escaped)
         name = f"{path}index.html" if path.endswith("/") else path
-        file = self._folder / name[1:]
+        file = self.folder / name[1:]
         headers = {"Content-Type": _content_type(name)}
-        if path in self._files:
-            return HTTPStatus.OK, headers, io.BytesIO(self._files[path])
+        if path in self.files:
+            return HTTPStatus.OK, headers, io.BytesIO(self.files[path])
         if _PUBLIC.fullmatch(name):
-            if _is_inside(self._folder, file / "index.html"):
+            if _is_inside(self.folder, file / "index.html"):
                 location = f"./{quote(file.name)}/{mark}{quote(query, safe='%&=/')}"
                 return HTTPStatus.MOVED_PERMANENTLY, {"Location": location}, io.BytesIO()
             with suppress(FileNotFoundError):
-                if _is_inside(self._folder, file):
-                    if name == "/site.json" and self._hosts:
+                if _is_inside(self.folder, file):
+                    if name == "/site.json" and self.hosts:
                         return HTTPStatus.OK, headers, io.BytesIO(self._settings(file))
                     return _open(file, request, headers, is_versioned=bool(_VERSIONED.search(name)))
         return HTTPStatus.NOT_FOUND, {"Content-Type": _TYPES[".txt"]}, io.BytesIO(b"Not found.\n")
 
     def _settings(self, file: Path) -> bytes:
-        settings: dict[str, Any] = json.loads(file.read_bytes()) | {"hosts": self._hosts}
-        if self._has_keeper and not settings.get("keepers"):
+        settings: dict[str, Any] = json.loads(file.read_bytes()) | {"hosts": self.hosts}
+        if self.has_keeper and not settings.get("keepers"):
             settings["keepers"] = [KEEPER_PATH]
         return json.dumps(settings).encode()
 
