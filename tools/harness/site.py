@@ -12,7 +12,7 @@ from pathlib import Path
 from anyio.from_thread import start_blocking_portal
 
 from tools.harness.repository import ROOT
-from wraft.introducer import _handshake as handshake
+from wraft.introducer import _settings as settings
 from wraft.introducer import serve
 from wraft.web._tools.builder.history import RECORD
 from wraft.web._tools.builder.serve import Site
@@ -63,7 +63,7 @@ def serve_folder(
 
 
 @contextmanager
-def serve_in_thread(site: handshake.Site) -> Iterator[int]:
+def serve_in_thread(site: settings.Site) -> Iterator[int]:
     """Run the server of `wraft web serve` during the block; yield the port.
 
     Its introducer admits no page. Tests that need one start their own, which they can kill.

@@ -10,8 +10,9 @@ from websockets.http11 import Request, Response
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
 from wraft.introducer import Limits
-from wraft.introducer._handshake import Download, Handshake, Visitor
+from wraft.introducer._handshake import Handshake, Visitor
 from wraft.introducer._room_rules import Introducer
+from wraft.introducer._settings import Download, Settings
 
 pytestmark = pytest.mark.real_clock
 
@@ -104,14 +105,8 @@ DEFAULTS = Limits()
 
 
 def make_handshake(limits: Limits = DEFAULTS, token_secret: str = "") -> Handshake:
-    return Handshake(
-        Introducer(limits),
-        {},
-        origins=None,
-        trusted_proxies=[PROXY],
-        token_secret=token_secret,
-        with_keeper=False,
-    )
+    settings = Settings(trusted_proxies=(PROXY,), token_secret=token_secret)
+    return Handshake(Introducer(limits), {}, settings)
 
 
 def answer(handshake: Handshake, path: str, client: str = SCHOOL) -> Response | Download | Visitor:

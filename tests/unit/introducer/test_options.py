@@ -5,7 +5,7 @@ import pytest
 from tests.unit.introducer.options import parse
 from wraft.cli import main
 from wraft.introducer import IceServers
-from wraft.introducer._websocket_server import Settings
+from wraft.introducer._settings import Settings
 
 
 @pytest.mark.parametrize(

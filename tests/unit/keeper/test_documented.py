@@ -13,7 +13,7 @@ from tests.unit.keeper.running import keeper
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.repository import ROOT
 from wraft.introducer._metrics import prometheus_text
-from wraft.introducer._websocket_server import Keeping
+from wraft.introducer._settings import Keeping
 
 pytestmark = pytest.mark.real_clock
 

@@ -37,13 +37,8 @@ from wraft.introducer._handshake import (
 )
 from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
-from wraft.introducer._websocket_server import (
-    KeeperError,
-    Keeping,
-    MetricsAddressError,
-    Server,
-    Settings,
-)
+from wraft.introducer._settings import Keeping, Settings
+from wraft.introducer._websocket_server import KeeperError, MetricsAddressError, Server
 
 _OTHER_FILES = 64
 """File descriptors needed in addition to those for connections."""

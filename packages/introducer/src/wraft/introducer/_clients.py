@@ -26,9 +26,10 @@ from websockets.server import ServerProtocol
 
 from wraft.introducer._connection import ClientSocket, Service
 from wraft.introducer._frames import INTERNAL_ERROR, Closing
-from wraft.introducer._handshake import Download, Handshake, Visitor
+from wraft.introducer._handshake import Handshake, Visitor
 from wraft.introducer._limits import BYTES_PER_TOKEN, Limits
 from wraft.introducer._room_rules import Introducer
+from wraft.introducer._settings import Download, Settings
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
@@ -65,16 +66,14 @@ class Clients:
         self,
         introducer: Introducer,
         handshake: Handshake,
-        limits: Limits,
-        *,
+        settings: Settings,
         keeper: "KeeperServer | None",
-        log_clients: bool,
     ) -> None:
         self.introducer = introducer
         self.handshake = handshake
-        self.limits = limits
+        self.limits = settings.limits
         self.keeper = keeper
-        self.log_clients = log_clients
+        self.log_clients = settings.log_clients
         self.read_buffer = memoryview(bytearray(_READ_BYTES))
         """Shared, because the event loop reads one socket at a time."""
         self.open: dict[ClientSocket, WebSocket] = {}

@@ -3,7 +3,7 @@
 import http
 import logging
 import re
-from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from typing import Final
 from urllib.parse import parse_qs
 
@@ -14,16 +14,13 @@ from websockets.http11 import Request, Response
 from wraft.introducer._client_address import HEADER, ClientAddresses
 from wraft.introducer._frames import Code, RejectionError
 from wraft.introducer._room_rules import Introducer
+from wraft.introducer._settings import Download, Settings
 
 logger = logging.getLogger("wraft.introducer")
 
 HEALTH_PATH = "/healthz"
 WEBSOCKET_PATH = "/v1"
 KEEPER_PATH = "/keeper/v1"
-
-Download = AsyncGenerator[bytes, None]
-"""An HTTP response with its headers, in pieces. Other clients get their turn between two pieces."""
-Site = Callable[[Request], Download]
 
 _ORIGIN: Final = re.compile(r"[a-z][a-z0-9+.-]*://([a-z0-9._~-]+|\[[0-9a-f:.]+\])(:[0-9]+)?")
 _LOCAL_HOST: Final = re.compile(r"(([\w.-]+\.)?localhost|[0-9.]+|\[[0-9a-f:.]+\])(:[0-9]+)?")
@@ -90,31 +87,18 @@ class Handshake:
     header protects users of browsers, and other programs could forge it.
 
     :param pages: makes the status page of each path
-    :param origins: see `parse_origin`; None allows all
-    :param site: answers the requests for all other paths
-    :param is_local: reject each request whose `Host` is a name outside `localhost`
     """
 
     def __init__(
         self,
         introducer: Introducer,
         pages: Mapping[str, Callable[[], Response]],
-        *,
-        origins: frozenset[str] | None,
-        trusted_proxies: Sequence[str],
-        token_secret: str,
-        with_keeper: bool,
-        site: Site | None = None,
-        is_local: bool = False,
+        settings: Settings,
     ) -> None:
         self._introducer = introducer
         self._pages = pages
-        self._origins = origins
-        self._addresses = ClientAddresses(trusted_proxies)
-        self._token_secret = token_secret
-        self._with_keeper = with_keeper
-        self._site = site
-        self._is_local = is_local
+        self._settings = settings
+        self._addresses = ClientAddresses(settings.trusted_proxies)
         self._has_warned = False
 
     def may_connect(self, peer: str, now: float) -> bool:
@@ -129,8 +113,9 @@ class Handshake:
 
     def answer(self, peer: str, request: Request, now: float) -> Response | Download | Visitor:  # noqa: PLR0911  one for each answer
         """Return a page, or a `Visitor` if a WebSocket should open. See `may_connect`."""
+        settings = self._settings
         hosts = map(str.lower, request.headers.get_all("Host"))
-        if self._is_local and not all(map(_LOCAL_HOST.fullmatch, hosts)):
+        if settings.is_local and not all(map(_LOCAL_HOST.fullmatch, hosts)):
             return self._reject(
                 http.HTTPStatus.FORBIDDEN,
                 "Open this site at localhost. Other host names need `wraft web serve --domain`.\n",
@@ -140,9 +125,9 @@ class Handshake:
         if forwarded and not self._addresses.is_proxy(peer):
             self._warn_of_unknown_proxy()
         path = request.path.partition("?")[0]
-        if self._site and path not in {WEBSOCKET_PATH, KEEPER_PATH, *self._pages}:
+        if settings.site and path not in {WEBSOCKET_PATH, KEEPER_PATH, *self._pages}:
             # Not counted as an attempt: a school's first visits would use up those of its address.
-            return self._site(request)
+            return settings.site(request)
         if self._addresses.is_proxy(peer) and not self._introducer.may_connect(address, now):
             return self._reject(
                 http.HTTPStatus.TOO_MANY_REQUESTS,
@@ -150,9 +135,11 @@ class Handshake:
             )
         if path in self._pages:
             response = self._pages[path]()
-            response.headers.update({} if self._is_local else {"Access-Control-Allow-Origin": "*"})
+            response.headers.update(
+                {} if settings.is_local else {"Access-Control-Allow-Origin": "*"}
+            )
             return response
-        if path == KEEPER_PATH and not self._with_keeper:
+        if path == KEEPER_PATH and settings.keeping is None:
             return self._reject(
                 http.HTTPStatus.NOT_FOUND,
                 "This introducer has no keeper. Its operator can start one with --keep.\n",
@@ -186,13 +173,14 @@ class Handshake:
 
     def check_token(self, token: str | None) -> str | None:
         """Return what is wrong with an access token and what to do; None if it is accepted."""
-        error = find_token_error(token, self._token_secret) if self._token_secret else None
+        secret = self._settings.token_secret
+        error = find_token_error(token, secret) if secret else None
         if error is None:
             return None
         return f"{error}. Reload the page. If that does not help, tell the owner of the site."
 
     def _is_allowed(self, origins: list[str]) -> bool:
-        return self._origins is None or self._origins.issuperset(origins)
+        return self._settings.origins is None or self._settings.origins.issuperset(origins)
 
     def _reject(self, status: http.HTTPStatus, reason: str) -> Response:
         self._introducer.metrics.rejections[str(status)] += 1

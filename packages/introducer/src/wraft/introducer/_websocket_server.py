@@ -9,7 +9,6 @@ import time
 from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Final, Self
 
-from msgspec import Struct
 from msgspec.structs import asdict
 from websockets.asyncio.server import Server as Listener
 from websockets.asyncio.server import ServerConnection
@@ -22,7 +21,6 @@ from wraft.introducer._handshake import (
     HEALTH_PATH,
     WEBSOCKET_PATH,
     Handshake,
-    Site,
     check_secret,
     page,
     parse_keeper_host,
@@ -32,6 +30,7 @@ from wraft.introducer._ice_servers import IceServers
 from wraft.introducer._limits import Limits
 from wraft.introducer._metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
 from wraft.introducer._room_rules import Introducer
+from wraft.introducer._settings import Keeping, Settings, Site
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
@@ -41,41 +40,6 @@ _SEND_BUFFER_BYTES: Final = 32_768
 """Enough for 160 KB/s to the other side of the world. With Linux's default of up to 4 MB per
 connection, a few hundred hostile clients could exhaust the kernel's socket memory."""
 _LOOPBACK: Final = ("127.0.0.1", "::1", "localhost")
-
-
-class Keeping(Struct, frozen=True, kw_only=True):
-    """The settings of the keeper. See `wraft.keeper.Limits` for its limits."""
-
-    location: str
-    """A folder for SQLite, or an address like `postgresql://...`."""
-    hosts: tuple[str, ...] = ()
-    """See `parse_keeper_host`. Without any, it serves only members on this machine."""
-    copy_bytes: int = 16_000_000
-    total_bytes: int = 10_000_000_000
-    address_copies: int = 200
-    address_percent: int = 5
-    days: int = 365
-    room_viewers: int = 1000
-
-
-class Settings(Struct, frozen=True, kw_only=True):
-    """All settings of an introducer except its listening address. See `serve`."""
-
-    limits: Limits = Limits()
-    ice_servers: IceServers = IceServers()
-    origins: frozenset[str] | None = None
-    """In the form of browsers: see `parse_origin`."""
-    trusted_proxies: tuple[str, ...] = THIS_MACHINE
-    token_secret: str = ""
-    metrics_address: tuple[str, int] | None = None
-    log_clients: bool = False
-    keeping: Keeping | None = None
-    site: Site | None = None
-    is_local: bool = False
-
-    def __repr__(self) -> str:
-        # Without the secret, which must not get into a log.
-        return f"Settings(limits={self.limits}, ice_servers={self.ice_servers})"
 
 
 class MetricsAddressError(OSError):
@@ -128,16 +92,8 @@ class Server:
         self._pages = {HEALTH_PATH: self._health_page, "/metrics": self._metrics_page}
         # A proxy passes every path of a site on, so the metrics would be public.
         hides_metrics = settings.metrics_address or settings.site
-        self._handshake = Handshake(
-            self._introducer,
-            {HEALTH_PATH: self._health_page} if hides_metrics else self._pages,
-            origins=settings.origins,
-            trusted_proxies=settings.trusted_proxies,
-            token_secret=settings.token_secret,
-            with_keeper=settings.keeping is not None,
-            site=settings.site,
-            is_local=settings.is_local,
-        )
+        public_pages = {HEALTH_PATH: self._health_page} if hides_metrics else self._pages
+        self._handshake = Handshake(self._introducer, public_pages, settings)
         self._clients: Clients
         self._keeper: KeeperServer | None = None
         self._exits = contextlib.AsyncExitStack()
@@ -185,13 +141,7 @@ class Server:
                 self._keeper = await exits.enter_async_context(keeper)
             if settings.metrics_address is not None:
                 await exits.enter_async_context(await self._serve_pages(*settings.metrics_address))
-            self._clients = Clients(
-                self._introducer,
-                self._handshake,
-                settings.limits,
-                keeper=self._keeper,
-                log_clients=settings.log_clients,
-            )
+            self._clients = Clients(self._introducer, self._handshake, settings, self._keeper)
             self._listener = await self._clients.listen(*self._address)
             exits.push_async_callback(self._clients.stop, self._listener)
             for listening in self._listener.sockets:  # Accepted sockets inherit the option.
