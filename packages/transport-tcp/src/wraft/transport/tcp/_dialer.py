@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Callable, Mapping
-from contextlib import suppress
+from concurrent.futures import Future
 from math import inf
 from random import SystemRandom
 from threading import Thread
@@ -179,42 +179,28 @@ class Resolver:
     """
 
     def __init__(self) -> None:
-        self._loop = asyncio.get_running_loop()
-        self._running: dict[Address, asyncio.Future[list[Endpoint]]] = {}
+        self._latest: dict[Address, Future[list[Endpoint]]] = {}
 
     async def resolve(self, address: Address) -> list[Endpoint]:
         """Return all IP addresses of a name.
 
         :raises OSError: the name cannot be resolved
         """
-        found = self._running.get(address)
-        if found is None:
-            found = self._running[address] = self._loop.create_future()
-            Thread(target=self._look_up, args=(address, found), daemon=True).start()
-        return await asyncio.shield(found)
+        found = self._latest.get(address)
+        if found is None or found.done():
+            found = self._latest[address] = Future()
+            found.set_running_or_notify_cancel()  # A caller that gives up must not cancel it.
+            Thread(target=_look_up, args=(address, found), daemon=True).start()
+        return await asyncio.wrap_future(found)
 
-    def _look_up(self, address: Address, found: asyncio.Future[list[Endpoint]]) -> None:
-        result: list[Endpoint] | OSError
-        try:
-            infos = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)
-            result = [(info[0], _host(info[4]), address.port) for info in infos]
-        except OSError as error:
-            result = error
-        with suppress(RuntimeError):  # The event loop has ended meanwhile.
-            self._loop.call_soon_threadsafe(self._on_found, address, found, result)
 
-    def _on_found(
-        self,
-        address: Address,
-        found: asyncio.Future[list[Endpoint]],
-        result: list[Endpoint] | OSError,
-    ) -> None:
-        del self._running[address]
-        if isinstance(result, OSError):
-            found.set_exception(result)
-            found.exception()  # Perhaps nobody waits for it any more.
-        else:
-            found.set_result(result)
+def _look_up(address: Address, found: Future[list[Endpoint]]) -> None:
+    try:
+        infos = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)
+    except OSError as error:
+        found.set_exception(error)
+    else:
+        found.set_result([(info[0], _host(info[4]), address.port) for info in infos])
 
 
 def _host(place: tuple[Any, ...]) -> str:
