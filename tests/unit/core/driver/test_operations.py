@@ -99,7 +99,6 @@ def test_without_an_answer_a_change_is_requested_again_under_the_same_name() -> 
 
 def test_a_new_leader_gets_the_request_immediately() -> None:
     client = Client().change()
-    assert client.operations.on_leader(None, 0.1) == []
     assert client.operations.on_leader("b", 0.2) == [client.changing(2)]
 
 

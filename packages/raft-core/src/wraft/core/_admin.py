@@ -17,7 +17,7 @@ from wraft.core._checks import (
 )
 from wraft.core._config import Config
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.effects import Bootstrap
+from wraft.core._consensus.effects import Bootstrap, OperationRequested
 from wraft.core._consensus.membership import bootstrap
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.operations import OperationDone
@@ -26,7 +26,7 @@ from wraft.core._journal.startup import begin_with_snapshot
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Contents
 from wraft.core._types import Index, NodeId
-from wraft.core._wire.messages import MembersChange, StateChunk
+from wraft.core._wire.messages import LogSurvey, MembersChange, StateChunk
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State, Storage
 
@@ -346,7 +346,7 @@ class Admin:
 
         :raises Stopped: this node was never started
         """
-        self._started().survey_logs()
+        self._started().put(OperationRequested(LogSurvey()))
 
     async def fetch_state(
         self,

@@ -25,7 +25,6 @@ from wraft.core._consensus.effects import (
     Applied,
     Checkpoint,
     Input,
-    OperationRequested,
     Output,
     PeersChanged,
     Persisted,
@@ -80,7 +79,6 @@ from wraft.core._wire.messages import (
     Datagrams,
     DriverMessage,
     Forward,
-    LogSurvey,
     MembersChange,
     StateChunk,
     StateRequest,
@@ -509,10 +507,6 @@ class Driver:
         if self.error is None and not self._pumping:
             self.corruption.record_before_stop()
         return was_leader and self.raft.role is not Role.LEADER
-
-    def survey_logs(self) -> None:
-        """Ask all connected peers for a summary of their logs."""
-        self.put(OperationRequested(LogSurvey()))
 
     # --- peers ---------------------------------------------------------------------------------
 

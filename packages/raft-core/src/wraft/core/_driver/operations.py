@@ -125,12 +125,10 @@ class Operations(Timed):
                     retries.append(self._request(reply.name, item, now))
         return retries
 
-    def on_leader(self, leader: NodeId | None, now: float) -> list[OperationRequested]:
+    def on_leader(self, leader: NodeId, now: float) -> list[OperationRequested]:
         """Handle a new leader or term, and return the requests to retry."""
         retries = []
         for name, item in list(self._pending.items()):
-            if leader is None:
-                continue
             if item.change is None:
                 before, item.leader_before = item.leader_before, leader
                 if leader == item.to or (item.to is None and before not in (None, leader)):

@@ -95,18 +95,6 @@ class PeerHeaders:
         :raises MalformedMessage, UnsupportedVersion: its header cannot be read
         :raises WrongApp: this member has no cluster, and the peer's belongs to another app
         """
-        return self.accepted[peer] if self._accepts(peer, payload) else None
-
-    def check_term(self, peer: NodeId, term: Term) -> None:
-        """Check a newer term in an accepted message, as a wrong generation would stop us.
-
-        :raises MalformedMessage: the header has another generation
-        """
-        generation = self._received[peer].generation
-        if generation_of(term) != generation:
-            raise MalformedMessage(f"a member of generation {generation} cannot have term {term}")
-
-    def _accepts(self, peer: NodeId, payload: bytes) -> bool:
         raft = self._raft
         header, own = decode_header(payload), own_header(raft)
         self.accepted.pop(peer, None)  # If the peer reverts to that header, check it again.
@@ -120,18 +108,27 @@ class PeerHeaders:
                 raise wrong_app(_CLUSTER, header.app, own.app)
             if own.cluster and not header.cluster:
                 self._dropped.count += 1
-                return False  # The peer stops, and says why.
+                return None  # The peer stops, and says why.
         elif are_separate(own, header):
             self._on_other_cluster(peer, header, decode_any_message(payload))
-            return False
+            return None
         self.other_clusters.pop(peer, None)
         refusal = None if is_keeper(peer) else why_refused(own, header)
         if refusal is not None:
             self._dropped.count += 1
             self._dropped.add_incompatible(peer, refusal)
-            return False
+            return None
         self.accepted[peer] = payload[: header_size(payload)]
-        return True
+        return self.accepted[peer]
+
+    def check_term(self, peer: NodeId, term: Term) -> None:
+        """Check a newer term in an accepted message, as a wrong generation would stop us.
+
+        :raises MalformedMessage: the header has another generation
+        """
+        generation = self._received[peer].generation
+        if generation_of(term) != generation:
+            raise MalformedMessage(f"a member of generation {generation} cannot have term {term}")
 
     def _on_other_cluster(self, peer: NodeId, header: Header, message: AnyMessage) -> None:
         """Record what a greeting or a keeper says about another cluster, and drop the rest."""
