@@ -162,6 +162,13 @@ def term_text(term: Term) -> str:
     return f"{text} of generation {generation}" if generation else text
 
 
+def format_bytes(count: int) -> str:
+    """Format a size for display."""
+    if count < 1024:
+        return f"{count} bytes"
+    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"
+
+
 def next_generation(term: Term) -> Term:
     """Return the first term of the next generation. No election reaches it."""
     return (generation_of(term) + 1) << GENERATION_BITS

@@ -43,6 +43,7 @@ from wraft.core._types import (
     Name,
     RequestId,
     Term,
+    format_bytes,
     generation_of,
     term_text,
 )

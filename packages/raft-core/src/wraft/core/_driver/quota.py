@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from wraft.core._consensus.raft import Raft
 from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import format_bytes
 
 _log = logging.getLogger("wraft.core")
 
@@ -32,18 +33,12 @@ class QuotaUsage(Struct, frozen=True):
 
     def __str__(self) -> str:
         share = self.state_bytes * 100 // max(self.quota_bytes, 1)
-        text = f"{_format_bytes(self.state_bytes)} of {_format_bytes(self.quota_bytes)} ({share}%)"
+        text = f"{format_bytes(self.state_bytes)} of {format_bytes(self.quota_bytes)} ({share}%)"
         if self.refuses_growth:
             return f"{text}: writes that make it larger are refused"
         if share >= 100 and self.alarm:
             return f"{text}: this State does not count its size, so it keeps growing"
         return text
-
-
-def _format_bytes(count: int) -> str:
-    if count < 1024:
-        return f"{count} bytes"
-    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"
 
 
 class QuotaAlarm:

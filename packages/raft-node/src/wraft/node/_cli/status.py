@@ -9,7 +9,7 @@ import click
 
 from wraft.core import NodeId, Role, Status, is_keeper
 from wraft.core.errors import Removed
-from wraft.core.unstable import Level, describe_fault_tolerance, printable, term_text
+from wraft.core.unstable import Level, describe_fault_tolerance, format_bytes, printable, term_text
 from wraft.node._cli.subcommand import (
     Options,
     Subcommand,
@@ -168,7 +168,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         ("entries", _entries(status)),
         ("snapshot", f"up to {status.log.snapshot_index}" if status.log.snapshot_index else "none"),
         ("quota", str(status.quota)),
-        ("storage", _size(report.storage_bytes)),
+        ("storage", format_bytes(report.storage_bytes)),
     ]
     facts.extend(("introducer", _introducer(one)) for one in report.introducers)
     facts.extend(("keeper", describe_keeper(one)) for one in report.keepers)
@@ -242,9 +242,3 @@ def _duration(seconds: float) -> str:
     if hours:
         return f"{hours} h {minutes} min"
     return f"{minutes} min {rest} s" if minutes else f"{rest} s"
-
-
-def _size(count: int) -> str:
-    if count < 1024:
-        return f"{count} bytes"
-    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"
