@@ -44,7 +44,7 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
         out = SiteFolder(folder.resolve())
         # Keep the sources in all wheels, because the page shows the core's code.
         app = app_program(house, "wraft-visualization", wheels)
-        (config,) = write_python(out, pyodide, Program([], []), [app]).configs
+        (config,) = write_python(out, pyodide, Program([], []), [app])
     static = write_static(out, npm_package("preact", root, cache, say))
     python = {"script": f"{static}python.mjs", **config}
     modules = [f"{static}{name}.mjs" for name in ("python", "view", "preact")]

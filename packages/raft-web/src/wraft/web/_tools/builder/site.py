@@ -82,13 +82,6 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     """The origin of a development server from which pages load `App.view_source`."""
 
 
-class PythonFiles(NamedTuple):
-    """The files that pages need to start Python."""
-
-    configs: list[dict[str, Any]]  # for each app: what `_static/python.mjs` needs
-    left_out: list[str]  # pages fetch them only if they need them
-
-
 class _View(NamedTuple):
     """What a page needs to draw its app, apart from Python."""
 
@@ -143,7 +136,7 @@ def build(options: Options, say: Say) -> int:
             out.write(f"{app.name}/{RECORD}", record_of(app))
         shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
         programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
-        python = write_python(
+        configs = write_python(
             out,
             pyodide,
             shell,
@@ -159,7 +152,7 @@ def build(options: Options, say: Say) -> int:
             out.write(mqtt, script)
         preact = npm_package("preact", root, cache, say)
         static = _write_static(out, preact)
-        visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
+        visited = [*_write_pages(out, apps, configs, views, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
         npm_files = [pyodide.folder, client, preact]
@@ -216,8 +209,10 @@ def write_python(
     *,
     has_snapshot: bool = False,
     has_brotli: bool = False,
-) -> PythonFiles:
-    """Write Pyodide and the archives. Each path in the result is relative to the site.
+) -> list[dict[str, Any]]:
+    """Write Pyodide and the archives, and return what `_static/python.mjs` needs for each app.
+
+    Paths are relative to the site. Pages fetch the files in `left_out` only if they need them.
 
     :param preloaded: the module that the snapshot has imported; without one there is no snapshot
     :param has_snapshot: include the snapshot, which a page otherwise makes on its first visit
@@ -263,13 +258,13 @@ def write_python(
         own = write(place("app.bin", archive), archive)
         loaded = {name: sizes[name] for name in (*fetched, own)}
         configs.append({**config, "own": [own], "left_out": left_out, "sizes": loaded})
-    return PythonFiles(configs, left_out)
+    return configs
 
 
 def _write_pages(
     out: SiteFolder,
     apps: Sequence[App],
-    python: PythonFiles,
+    configs: Sequence[Mapping[str, Any]],
     views: Mapping[str, _View],
     *,
     mqtt: str,
@@ -283,7 +278,7 @@ def _write_pages(
     modules = [f"{static}{name}.mjs" for name in names]
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
-    for app, files in zip(apps, python.configs, strict=True):
+    for app, files in zip(apps, configs, strict=True):
         view = views[app.name]
         for name, content in view.files.items():
             out.write(name, content)
@@ -313,7 +308,7 @@ def _write_pages(
     pages["check/"] = check_page(f"../{static}", imports)
     pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
     pages[""] = front_page(apps, static, pictures)
-    kept = [name for name in out.versioned_files() if name not in python.left_out]
+    kept = [name for name in out.versioned_files() if name not in configs[0]["left_out"]]
     _write_versions(out, pages, kept)
     return kept
 
