@@ -9,7 +9,6 @@ from collections import deque
 from collections.abc import Callable
 from pathlib import Path
 from queue import SimpleQueue
-from typing import TypeVar
 
 from msgspec import Struct
 
@@ -83,6 +82,8 @@ class SqliteStorage:
         self._writer = Writer(database, asyncio.get_running_loop())
         self._database = None
         journal = await self._writer.loaded
+        if isinstance(journal, StorageError):
+            raise journal
         if self._writer.is_open:
             self._error = None
         return journal
@@ -158,8 +159,6 @@ def _check_name(parameter: str, name: str) -> None:
 
 # --- the thread that writes ----------------------------------------------------------------------
 
-_T = TypeVar("_T")
-
 
 class Writer:
     """Writes jobs in the order of `put`, until `stop`.
@@ -172,7 +171,7 @@ class Writer:
     """
 
     def __init__(self, database: Database, loop: asyncio.AbstractEventLoop) -> None:
-        self.loaded: asyncio.Future[Journal] = loop.create_future()
+        self.loaded: asyncio.Future[Journal | StorageError] = loop.create_future()
         self.stopped: asyncio.Future[None] = loop.create_future()
         self._database = database
         self._loop = loop
@@ -226,9 +225,9 @@ class Writer:
     def _run(self) -> None:
         try:
             journal = self._database.read()
-        except Exception as error:  # noqa: BLE001  `loaded` raises it
+        except Exception as error:  # noqa: BLE001  `load` raises it
             self._call_in_loop(resolve, self.stopped, None)
-            self._call_in_loop(_fail, self.loaded, storage_error(error, self._database.path))
+            self._call_in_loop(resolve, self.loaded, storage_error(error, self._database.path))
         else:
             self._call_in_loop(resolve, self.loaded, journal)
             self._serve()
@@ -277,8 +276,3 @@ class Writer:
             self._loop.call_soon_threadsafe(callback, *arguments)
         except RuntimeError:
             return  # The event loop is closed, so no caller is left.
-
-
-def _fail(future: asyncio.Future[_T], error: Exception) -> None:
-    if not future.done():
-        future.set_exception(error)
