@@ -46,7 +46,7 @@ WITH_IMPORTS = ("_state_machine.releases",)
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_INTROSPECTION = tuple(
-    f"_state_machine.{name}" for name in ("copying", "isolation", "unstorable", "values")
+    f"_state_machine.{name}" for name in ("copying", "cycles", "isolation", "unstorable", "values")
 )
 """Pure modules that may inspect a State's objects, and name the types of its values."""
 
