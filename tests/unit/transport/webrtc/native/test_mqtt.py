@@ -137,12 +137,22 @@ async def test_the_properties_of_a_strangers_message_are_never_parsed(
     assert not any(counts)
 
 
-async def test_an_oversized_packet_of_a_broker_is_never_parsed() -> None:
+CONNACK = b"\x20\x03\0\0\0"
+EXCESSIVE = {
+    "properties": b"\x20\x84\x28\0\0\x80\x28" + b"\x26\0\0\0\0" * 1024,
+    "a large packet": b"\x30\x80\x80\x40\0\1t" + bytes(2**20 - 3) + CONNACK,
+    "a large frame": (b"\x30\x80\x80\x08\0\1t" + bytes(2**17 - 3)) * 8 + CONNACK,
+    "tiny packets": b"\xd0\0" * 200_000 + CONNACK,
+}
+"""Each accepts the connection, if the member reads all of it."""
+
+
+@pytest.mark.parametrize("kind", EXCESSIVE)
+async def test_a_frame_that_would_stall_the_process_ends_the_connection(kind: str) -> None:
     async def accept(connection: ServerConnection) -> None:
         await connection.recv()
-        properties = b"\x26\0\0\0\0" * 1024
-        await connection.send(b"\x20\x84\x28\0\0\x80\x28" + properties)  # a valid CONNACK
         with suppress(ConnectionClosed):
+            await connection.send(EXCESSIVE[kind])
             received.append(await connection.recv())
 
     received: list[object] = []

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import socket
+import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 from functools import partial
@@ -18,6 +19,7 @@ from paho.mqtt.subscribeoptions import SubscribeOptions
 
 from wraft.transport.common.unstable.dialing import loopback_address
 from wraft.transport.common.unstable.native import NativeCipher
+from wraft.transport.common.unstable.time_share import LeakyBucket
 from wraft.transport.webrtc._mqtt.broker_socket import (
     MAX_PACKET_BYTES,
     BrokerRejected,
@@ -32,6 +34,9 @@ _TIMEOUT = 5.0
 """Seconds for each answer of the broker."""
 _MAX_WAITING = 1000
 """Messages of the broker that are not read yet. The library drops others."""
+_READS_PER_SECOND = 4096
+"""A packet takes three or four."""
+_READ_BURST = 2.0
 _FAILED = 128
 """From this code on, a subscription was refused."""
 
@@ -89,6 +94,7 @@ class NativePlatform:
         )
         paho: Any = client._client
         handshake = _Handshake(paho)
+        paho._sock_recv = partial(_receive, paho, LeakyBucket())
         paho._packet_handle = partial(_handle_packet, paho)
         opening = asyncio.create_task(client.__aenter__())
         try:
@@ -148,6 +154,14 @@ class _Handshake:
             for one in self._sockets:
                 one.close()
             raise
+
+
+def _receive(paho: Any, reads: LeakyBucket, size: int) -> Any:
+    """For each read, even of one byte, paho-mqtt copies what it has of the WebSocket frame."""
+    is_flooded = reads.add(time.monotonic(), 1 / _READS_PER_SECOND) > _READ_BURST
+    if is_flooded or paho._sock._payload_head + size > 2 * MAX_PACKET_BYTES:
+        raise ConnectionError("the broker sends too much")
+    return type(paho)._sock_recv(paho, size)
 
 
 def _handle_packet(paho: Any) -> Any:
