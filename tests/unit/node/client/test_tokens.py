@@ -10,6 +10,7 @@ from time import monotonic
 from typing import Any
 from unittest.mock import AsyncMock
 
+import msgspec
 import pytest
 
 from tests.unit.node.client.members import cluster
@@ -20,6 +21,7 @@ from wraft.coordination import Cluster, Coordination, LockLost
 from wraft.core import InvalidConfig, NoLeader, OperationRefused, OutcomeUnknown, Stopped
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import restore_backup
+from wraft.core.unstable import MAX_METADATA_BYTES
 from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, Rights, Tokens, testing
 from wraft.node._client.client import connector
 from wraft.node._client.command_connection import CommandConnection
@@ -271,6 +273,18 @@ async def test_a_record_that_is_no_token_does_not_keep_others_from_ending() -> N
         await member.tokens.revoke(id_of(members.token))
         await eventually(lambda: bool(ends))
         assert [one.state for one in await member.tokens.list()] == ["revoked"]
+
+
+async def test_a_thief_cannot_leave_a_token_that_is_too_short_to_revoke() -> None:
+    async with cluster() as members, staying_at(members.addresses[0], members.token) as ends:
+        member, key = members.members[0], f"token/{id_of(members.token)}"
+        admin = member.node.admin
+        without_last_field = b"\x95" + admin.metadata[key][1:-1]
+        await admin.set_metadata({key: without_last_field, "padding": bytes(70_000)})
+        free = MAX_METADATA_BYTES - len(msgspec.msgpack.encode(list(admin.metadata.items())))
+        await admin.set_metadata({"padding": bytes(70_000 + free)})
+        assert await member.tokens.revoke_all() == (id_of(members.token),)
+        await eventually(lambda: bool(ends))
 
 
 @pytest.mark.slow

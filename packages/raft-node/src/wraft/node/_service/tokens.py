@@ -213,11 +213,12 @@ class Tokens:
         raise OutcomeUnknown("new tokens are still being created, so some are left: try again")
 
     async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
-        now = self._node.wall_clock()
-        values = {
-            _PREFIX + one: _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
-            for one, record in records.items()
-        }
+        now, stored = self._node.wall_clock(), self._node.admin.metadata
+        values: dict[str, bytes | None] = {}
+        for one, record in records.items():
+            data = _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
+            # A thief of the key can write a shorter form and fill the metadata. Delete that.
+            values[_PREFIX + one] = data if len(data) <= len(stored[_PREFIX + one]) else None
         by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
         await self._node.admin.set_metadata(values, by=by, timeout=seconds)
 

@@ -371,7 +371,8 @@ def _why_invalid(configuration: Configuration, target: Configuration) -> str | N
     grows = target.members - configuration.members
     if grows and encoded_size(replace(target, metadata=())) > MAX_CONFIGURATION_BYTES:
         return f"{len(target.members)} members are too many: remove some first"
-    if (size := encoded_size(target.metadata)) > MAX_METADATA_BYTES:
+    size = encoded_size(target.metadata)
+    if size > MAX_METADATA_BYTES and size > encoded_size(configuration.metadata):
         return (
             f"the cluster's metadata, such as its tokens, would take {size} bytes, but may take "
             f"{MAX_METADATA_BYTES} at most: delete some first"
