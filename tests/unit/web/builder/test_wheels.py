@@ -228,6 +228,29 @@ def test_a_link_does_not_publish_a_hidden_or_ignored_file(build: Build, make_app
         assert not [name for name in wheel.namelist() if b"SECRET" in wheel.read(name)]
 
 
+@pytest.mark.parametrize("rules", ["shared", "."])
+def test_what_git_ignores_in_a_linked_folder_is_left_out(
+    build: Build, make_app: MakeApp, tmp_path: Path, rules: str
+) -> None:
+    app, shared = make_app(pyproject=ALONE), tmp_path / "shared"
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    shared.mkdir()
+    (shared / "public.py").write_text("PUBLIC = 1")
+    (shared / "local.py").write_text("SECRET = 1")
+    (tmp_path / rules / ".gitignore").write_text("local.py\n")
+    (app / "src/tiny/shared").symlink_to(shared)
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert [name for name in wheel.namelist() if "shared" in name] == ["tiny/shared/public.py"]
+
+
+def test_a_hidden_file_is_left_out_under_any_name(build: Build, make_app: MakeApp) -> None:
+    renaming = '[tool.hatch.build.targets.wheel.force-include]\n"src/tiny/.conf" = "tiny/conf"\n'
+    app = make_app(pyproject=ALONE + renaming)
+    (app / "src/tiny/.conf").write_text("SECRET = 1")
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert "tiny/conf" not in wheel.namelist()
+
+
 @pytest.mark.parametrize("kind", ["repository", "link", "repository that ignores it"])
 def test_an_ignored_file_is_left_out_of_any_folder(
     build: Build, make_app: MakeApp, tmp_path: Path, kind: str

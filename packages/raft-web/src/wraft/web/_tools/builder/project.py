@@ -208,7 +208,10 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
     """
     source = folder / "src"
     hidden = (one for one in source.rglob("*") if is_hidden(one.relative_to(source).as_posix()))
-    private = _ignored_by_git(folder).union(hidden)
+    private = _ignored_by_git(folder, "src").union(hidden)
+    for parent, _, _ in os.walk(source, followlinks=True):
+        if (link := Path(parent)).is_symlink():  # git does not look into it.
+            private |= _ignored_by_git(link.resolve().parent, link.resolve().name)
     targets, top = set(map(os.path.realpath, private)), folder.resolve()
 
     def is_private(path: Path) -> bool:
@@ -220,8 +223,8 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
     return is_private
 
 
-def _ignored_by_git(folder: Path) -> set[Path]:
-    """Return the files in a project's `src` that git ignores."""
+def _ignored_by_git(folder: Path, child: str) -> set[Path]:
+    """Return the files in a subfolder that git ignores."""
 
     def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
         done = subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
@@ -237,10 +240,10 @@ def _ignored_by_git(folder: Path) -> set[Path]:
             for parent, _, files in os.walk(path, followlinks=True):
                 yield from (Path(parent, file) for file in files)
 
-    places = (one / ".git" for one in (folder.resolve() / "src").parents)
+    places = (one / ".git" for one in (folder.resolve() / child).parents)
     repository = next(filter(Path.exists, places), None)
     if shutil.which("git") is None:
-        if rules := repository or next(folder.glob("src/**/.gitignore"), None):
+        if rules := repository or next((folder / child).rglob(".gitignore"), None):
             raise BuildError(f"Install git, so that the page leaves out what {rules} ignores")
         return set()
     with tempfile.TemporaryDirectory() as scratch:
@@ -249,8 +252,8 @@ def _ignored_by_git(folder: Path) -> set[Path]:
             # The project belongs to no repository, but its .gitignore files still apply.
             git("init", "--bare", scratch)
             options = [f"--git-dir={scratch}", "--work-tree=."]
-        nested = (ignored(one.parent, ".") for one in folder.glob("src/**/.git"))
-        return set(ignored(folder, "src", *options)).union(*nested)
+        nested = (ignored(one.parent, ".") for one in (folder / child).rglob(".git"))
+        return set(ignored(folder, child, *options)).union(*nested)
 
 
 def _read_pyproject(folder: Path) -> dict[str, Any]:

@@ -264,7 +264,8 @@ class Wheelhouse:
             )
             packed = _files(found)
             # A build backend may change the path of a file, so its content counts too.
-            secrets = {one.read_bytes() for one in files_of(place)} - {b"", *files.values()}
+            sources = filter(Path.is_file, {*files_of(place), *(place / "src").rglob("*")})
+            secrets = {one.read_bytes() for one in sources} - {b"", *files.values()}
             private = [one for one in packed if is_hidden(one) or is_private(place / "src" / one)]
             private += [one for one in packed if packed[one] in secrets and one not in private]
             if private:
