@@ -437,6 +437,17 @@ async def test_an_extra_field_of_a_command_is_never_decoded(
         decode.assert_not_called()
 
 
+class Order(msgspec.Struct, tag=True):
+    parts: list[Order] = []
+
+
+def test_the_value_of_an_unknown_field_is_never_decoded() -> None:
+    """Decoding it would fail in another way, because a map cannot be the key of a dict."""
+    command = {"type": "Order", "parts": [{"type": "Order", "x": msgspec.Raw(b"\x81\x80\x01")}]}
+    with pytest.raises(stored.SchemaMismatch, match="Order has no field `x`"):
+        stored.CommandDecoder(Order).decode_all([msgspec.msgpack.encode(command)])
+
+
 async def test_a_command_is_not_decoded_for_a_token_that_may_not_propose() -> None:
     """No time limit covers decoding it."""
     async with member(Shop()) as node:

@@ -212,6 +212,10 @@ async def send_snapshot(
 
 
 INVENTED = Release(999, "invented")
+WITH_YEAR_10000 = msgspec.msgpack.encode(
+    msgspec.to_builtins(Add(0))
+    | {"extra": msgspec.msgpack.Ext(-1, (10**9 - 1).to_bytes(4) + (253402300799).to_bytes(8))}
+)
 
 
 @pytest.mark.parametrize("release", [None, INVENTED], ids=["no release", "invented release"])
@@ -249,6 +253,8 @@ async def test_the_version_of_an_outdated_page_becomes_a_daily_one_once_the_page
     [
         Timeline(next_timer=0),
         Timeline(next_timer=2**63),
+        Timeline(next_timer=2**52 - 1),
+        Timeline(next_timer=2, timers={1: Timer(1e12, WITH_YEAR_10000)}),
         Timeline(now=2.0**40),
         Timeline(now=2.0**33 - 1e6),
         Timeline(next_timer=2, timers={1: Timer(1e12, b"junk")}),
@@ -269,4 +275,5 @@ async def test_no_snapshot_makes_a_saved_file_useless(
     assert victim.app.member.state.total == total + 1
     timeline = victim.session.node.contents.timeline
     assert timeline.now < 2**32
+    assert timeline.next_timer < 2**51
     assert not timeline.timers

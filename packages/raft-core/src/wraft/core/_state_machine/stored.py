@@ -16,7 +16,7 @@ from contextlib import suppress
 from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
-from msgspec import DecodeError, ValidationError, inspect
+from msgspec import DecodeError, Raw, ValidationError, inspect
 
 from wraft.core._state_machine.digest import types_in
 from wraft.core._state_machine.isolation import isolated
@@ -58,15 +58,17 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
                 if len(data) > MAX_NESTING:
                     self._require_shallow(data)
             commands = [*map(self._decode, items)]
+            if not _encode(commands).endswith(b"".join(items)):
+                for data in items:
+                    self.check(Raw(data))
+        except DecodeError:
+            raise
         except DECODE_ERRORS as error:
             raise msgspec.DecodeError(str(error)) from error
-        if not _encode(commands).endswith(b"".join(items)):
-            for data in items:
-                self.check(_decode_builtins(data))
         return commands
 
     def check(self, stored: Any) -> None:
-        """:raises SchemaMismatch: this command, as builtins, has an unknown field"""
+        """:raises SchemaMismatch: this command, as builtins or ``Raw``, has an unknown field"""
         if unknown := [one for one in _differences(stored, self._type) if one.is_unknown]:
             raise SchemaMismatch(
                 f"{_name(unknown)}. If the program that wrote it is newer, update this one. "
@@ -205,7 +207,9 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
     todo = [(stored, kind)]  # Iterative, because data can nest beyond the recursion limit.
     while todo:
         stored, kind = todo.pop()
-        if not isinstance(stored, dict | list | tuple):
+        if isinstance(stored, Raw) and not isinstance(kind, inspect.Metadata | inspect.UnionType):
+            stored = _outer_level(stored, kind)
+        if not isinstance(stored, dict | list | tuple | Raw):
             continue
         if isinstance(kind, HasFields):
             values = fields_by_name(stored, kind)
@@ -226,6 +230,15 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
                 yield _Difference(owner, field.name, is_unknown=False, is_required=field.required)
         else:
             todo.extend(_parts(stored, kind))
+
+
+def _outer_level(data: Raw, kind: inspect.Type) -> Any:
+    """Decode no more than the type has. An unknown field could hold keys whose hashes collide."""
+    is_dict = isinstance(kind, inspect.DictType)
+    with suppress(DecodeError):
+        shape: Any = dict[Any, Raw] if is_dict else dict[str, Raw] | list[Raw]
+        return msgspec.msgpack.decode(data, type=shape)  # noqa: TID251 - its depth was checked
+    return None
 
 
 def _may_be_unset(field: inspect.Field) -> bool:
@@ -251,7 +264,9 @@ def fields_by_name(
         names = [tag_field] * (tag is not None) + [field.encode_name for field in kind.fields]
         names += [f"number {place + 1}" for place in range(len(kind.fields), len(stored))]
         values = dict(zip(names, stored, strict=False))
-    return values if tag is None or values.pop(tag_field, tag) == tag else None
+    if isinstance(found := values.pop(tag_field, tag) if tag is not None else None, Raw):
+        found = _decode_builtins(bytes(found))
+    return values if found == tag else None
 
 
 def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]]:

@@ -43,8 +43,8 @@ Pyodide can. Each level takes at least one byte, so shorter data needs no check.
 
 _CONTAINERS: Final = bytes([*range(0x80, 0xA0), 0xDC, 0xDD, 0xDE, 0xDF])
 _FLAT: Final = (int, float, bool, str, bytes, bytearray, None, NoneType, ...)
-DECODE_ERRORS: Final = (UnicodeError, RecursionError)
-"""What msgspec raises, instead of its own errors, for invalid UTF-8 and a nearly full stack."""
+DECODE_ERRORS: Final = (ValueError, OverflowError, RecursionError)
+"""msgspec raises these for invalid UTF-8, a time beyond the year 9999 and a nearly full stack."""
 
 
 class MsgpackDecoder(Generic[T]):
@@ -69,6 +69,8 @@ class MsgpackDecoder(Generic[T]):
             self._require_shallow(data)
         try:
             return self._decode(data)
+        except DecodeError:
+            raise
         except DECODE_ERRORS as error:
             raise DecodeError(str(error)) from error
 

@@ -60,12 +60,15 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     """
     state, old, metadata = decode_file(text, new.app, empty)
     # The log's clock never goes back, and a timer that cannot be read would stop every member.
-    commands, timers = Codec(state).commands, {}
+    commands, now = Codec(state).commands, time.time()
+    highest = now * 1e6  # No honest list sets a timer every microsecond.
+    timeline = Timeline(
+        now=min(old.now, now), next_timer=old.next_timer if old.next_timer < highest else 1
+    )
     for number, timer in old.timers.items():
-        with suppress(DecodeError):
+        with suppress(DecodeError, OverflowError):
             commands.decode_all([timer.command])
-            timers[number] = timer
-    timeline = Timeline(now=min(old.now, time.time()), next_timer=old.next_timer, timers=timers)
+            timeline.update({number: timer} if number < highest else {})
     member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:
         await prepare_bootstrap(new.open(member), member, Contents(state, timeline, metadata))
