@@ -237,8 +237,9 @@ def test_what_git_ignores_in_a_linked_folder_is_left_out(
     shared.mkdir()
     (shared / "public.py").write_text("PUBLIC = 1")
     (shared / "local.py").write_text("SECRET = 1")
-    (tmp_path / rules / ".gitignore").write_text("local.py\n")
     (app / "src/tiny/shared").symlink_to(shared)
+    build.collect("tiny", tiny=app)  # It must not be served from the cache.
+    (tmp_path / rules / ".gitignore").write_text("local.py\n")
     with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
         assert [name for name in wheel.namelist() if "shared" in name] == ["tiny/shared/public.py"]
 

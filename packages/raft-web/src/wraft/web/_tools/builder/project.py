@@ -190,10 +190,16 @@ def files_of(folder: Path) -> Iterator[Path]:
     for extra in ("README.md", "LICENSE", ".gitignore"):
         if (folder / extra).is_file():
             yield folder / extra
-    for path in sorted((folder / "src").rglob("*")):
+    for path in sources_of(folder):
         name = path.relative_to(folder).as_posix()
         if path.is_file() and "__pycache__" not in path.parts and not is_hidden(name):
             yield path
+
+
+def sources_of(folder: Path) -> list[Path]:
+    """Return everything in a project's `src`. Like a build backend, it enters linked folders."""
+    found = os.walk(folder / "src", followlinks=True)
+    return sorted(Path(top, name) for top, folders, files in found for name in (*folders, *files))
 
 
 def is_hidden(name: str) -> bool:
@@ -206,11 +212,11 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
 
     :raises BuildError: git is needed but not installed, or cannot read the repository
     """
-    source = folder / "src"
-    hidden = (one for one in source.rglob("*") if is_hidden(one.relative_to(source).as_posix()))
+    source, paths = folder / "src", sources_of(folder)
+    hidden = (one for one in paths if is_hidden(one.relative_to(source).as_posix()))
     private = _ignored_by_git(folder, "src").union(hidden)
-    for parent, _, _ in os.walk(source, followlinks=True):
-        if (link := Path(parent)).is_symlink():  # git does not look into it.
+    for link in paths:
+        if link.is_symlink() and link.is_dir():  # git does not look into it.
             private |= _ignored_by_git(link.resolve().parent, link.resolve().name)
     targets, top = set(map(os.path.realpath, private)), folder.resolve()
 

@@ -29,7 +29,7 @@ from uv import find_uv_bin
 
 from wraft.core.unstable import RELEASES
 from wraft.web._tools.builder import BuildError
-from wraft.web._tools.builder.project import files_of, is_hidden, private_in
+from wraft.web._tools.builder.project import files_of, is_hidden, private_in, sources_of
 from wraft.web._tools.builder.pyodide import Pyodide
 
 LOCK: Final = "wraft.lock"
@@ -264,7 +264,7 @@ class Wheelhouse:
             )
             packed = _files(found)
             # A build backend may change the path of a file, so its content counts too.
-            sources = filter(Path.is_file, {*files_of(place), *(place / "src").rglob("*")})
+            sources = filter(Path.is_file, {*files_of(place), *sources_of(place)})
             secrets = {one.read_bytes() for one in sources} - {b"", *files.values()}
             private = [one for one in packed if is_hidden(one) or is_private(place / "src" / one)]
             private += [one for one in packed if packed[one] in secrets and one not in private]
