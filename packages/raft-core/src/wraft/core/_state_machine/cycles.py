@@ -8,6 +8,7 @@ encoded. For the same reason, recursive functions use comprehensions instead of 
 import gc
 import sys
 from collections.abc import Iterable
+from itertools import filterfalse
 from typing import Any, Final
 
 from msgspec import msgpack
@@ -16,19 +17,30 @@ from wraft.core._state_machine.values import field_names, has_fields
 
 _IN_PYODIDE: Final = sys.platform == "emscripten"
 _SCALARS: Final = frozenset({str, int, float, bool, bytes})
+_USUAL_DEPTH: Final = 12
 
 
 def require_acyclic(value: object) -> None:
     """:raises RecursionError: under Pyodide, the value contains itself or is extremely deep"""
-    if _IN_PYODIDE:
+    if _IN_PYODIDE and not _is_shallow(value):
         _search(value, set())
 
 
 def encode(value: object) -> bytes:
     """Like ``msgspec.msgpack.encode``, but a cycle raises ``RecursionError`` on every platform."""
     if _IN_PYODIDE and type(value) not in _SCALARS:
-        _search(value, set())
+        require_acyclic(value)
     return msgpack.encode(value)
+
+
+def _is_shallow(value: object) -> bool:
+    """Follow references a level at a time, which leaves the work to C. Classes are no data."""
+    level: Iterable[object] = (value,)
+    for _ in range(_USUAL_DEPTH):
+        if not (found := [*filterfalse(callable, filter(gc.is_tracked, gc.get_referents(*level)))]):
+            return True
+        level = dict(zip(map(id, found), found, strict=True)).values()
+    return False
 
 
 def _search(value: Any, above: set[int]) -> None:
