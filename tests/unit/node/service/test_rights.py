@@ -437,6 +437,16 @@ async def test_an_extra_field_of_a_command_is_never_decoded(
         decode.assert_not_called()
 
 
+async def test_commands_that_omit_defaults_are_not_searched_for_unknown_fields(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A batch of them would let a token without rights cause an election."""
+    async with member() as node:
+        monkeypatch.setattr(stored, "_differences", search := Mock(return_value=()))
+        assert await Attacker(node, Rights()).propose(["add", "a"]) == ["denied"]
+        search.assert_not_called()
+
+
 class Order(msgspec.Struct, tag=True):
     parts: list[Order] = []
 

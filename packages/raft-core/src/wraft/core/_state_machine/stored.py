@@ -27,6 +27,9 @@ T = TypeVar("T")
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_builtins: Final = MsgpackDecoder(Any).decode
 
+_decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
+_decode_items: Final = msgspec.msgpack.Decoder(dict[Any, Raw] | list[Raw]).decode  # noqa: TID251 - checked
+
 _MAX_NAMED: Final = 4
 """The maximum number of fields named in an error."""
 
@@ -47,8 +50,12 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 
     def __init__(self, kind: Any, state: type = object) -> None:
         super().__init__(kind)
-        self._type = inspect.type_info(kind)
-        if any(hasattr(getattr(one, "cls", None), "__post_init__") for one in types_in(kind)):
+        self._type, types = inspect.type_info(kind), types_in(kind)
+        self._classes = {one.cls: one for one in types if isinstance(one, HasFields)}
+        self._is_strict = all(
+            getattr(one, "forbid_unknown_fields", False) for one in self._classes.values()
+        )
+        if any(hasattr(getattr(one, "cls", None), "__post_init__") for one in types):
             self._decode = isolated(state, self._decode)
 
     def decode_all(self, items: Collection[bytes]) -> list[T]:
@@ -58,18 +65,19 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
                 if len(data) > MAX_NESTING:
                     self._require_shallow(data)
             commands = [*map(self._decode, items)]
-            if not _encode(commands).endswith(b"".join(items)):
-                for data in items:
-                    self.check(Raw(data))
+            if not (self._is_strict or _encode(commands).endswith(b"".join(items))):
+                for command, data in zip(commands, items, strict=True):
+                    if _encode(command) != data:
+                        self.check(Raw(data), self._classes.get(type(command)))
         except DecodeError:
             raise
         except DECODE_ERRORS as error:
             raise msgspec.DecodeError(str(error)) from error
         return commands
 
-    def check(self, stored: Any) -> None:
+    def check(self, stored: Any, kind: inspect.Type | None = None) -> None:
         """:raises SchemaMismatch: this command, as builtins or ``Raw``, has an unknown field"""
-        if unknown := [one for one in _differences(stored, self._type) if one.is_unknown]:
+        if unknown := [one for one in _differences(stored, kind or self._type) if one.is_unknown]:
             raise SchemaMismatch(
                 f"{_name(unknown)}. If the program that wrote it is newer, update this one. "
                 "Otherwise put the field back: commands stay in the log. To change a command, add "
@@ -207,7 +215,7 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
     todo = [(stored, kind)]  # Iterative, because data can nest beyond the recursion limit.
     while todo:
         stored, kind = todo.pop()
-        if isinstance(stored, Raw) and not isinstance(kind, inspect.Metadata | inspect.UnionType):
+        if isinstance(stored, Raw) and not isinstance(kind, inspect.Metadata):
             stored = _outer_level(stored, kind)
         if not isinstance(stored, dict | list | tuple | Raw):
             continue
@@ -234,10 +242,9 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
 
 def _outer_level(data: Raw, kind: inspect.Type) -> Any:
     """Decode no more than the type has. An unknown field could hold keys whose hashes collide."""
-    is_dict = isinstance(kind, inspect.DictType)
+    members = [getattr(one, "type", one) for one in getattr(kind, "types", (kind,))]
     with suppress(DecodeError):
-        shape: Any = dict[Any, Raw] if is_dict else dict[str, Raw] | list[Raw]
-        return msgspec.msgpack.decode(data, type=shape)  # noqa: TID251 - its depth was checked
+        return (_decode_items if inspect.DictType in map(type, members) else _decode_fields)(data)
     return None
 
 
