@@ -239,6 +239,6 @@ async def _why_not_ready(node: Node[Any]) -> str | None:
         return "this member is lagging"
     try:
         await node.read(lambda _: None, timeout=READY_TIMEOUT)
-    except RaftError as error:
-        return f"a linearizable read failed: {error}"
+    except RaftError as error:  # Its message may quote the State's data.
+        return f"a linearizable read failed with {type(error).__name__}: see the log"
     return None

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
+from contextlib import closing, suppress
 
 import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
@@ -176,3 +177,26 @@ async def test_close_does_not_wait_for_a_server_that_does_not_read(server: EchoS
 )
 def test_every_name_of_this_machine_has_its_address(url: str, host: str | None) -> None:
     assert loopback_address(url) == host
+
+
+async def test_an_endless_answer_to_the_handshake_ends_the_connection() -> None:
+    """The library takes quadratic time for a body of many chunks."""
+    sent: list[int] = []
+
+    async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readuntil(b"\r\n\r\n")
+        writer.write(b"HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n")
+        count = 0
+        with closing(writer), suppress(ConnectionError):
+            while not reader.at_eof():
+                writer.write(b"400\r\n" + bytes(1024) + b"\r\n")
+                count += 1
+                await writer.drain()
+                await asyncio.sleep(0.001)
+        sent.append(count)
+
+    async with await asyncio.start_server(answer, "127.0.0.1", 0) as server:
+        client = Client(f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}/v1")
+        await client.wait_for("closed")
+        await client.close()
+        assert (await eventually(lambda: sent))[0] < 100

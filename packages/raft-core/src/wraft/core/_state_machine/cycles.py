@@ -16,7 +16,6 @@ from msgspec import msgpack
 from wraft.core._state_machine.values import field_names, has_fields
 
 _IN_PYODIDE: Final = sys.platform == "emscripten"
-_SCALARS: Final = frozenset({str, int, float, bool, bytes})
 _USUAL_DEPTH: Final = 12
 
 
@@ -28,7 +27,7 @@ def require_acyclic(value: object) -> None:
 
 def encode(value: object) -> bytes:
     """Like ``msgspec.msgpack.encode``, but a cycle raises ``RecursionError`` on every platform."""
-    if _IN_PYODIDE and type(value) not in _SCALARS:
+    if _IN_PYODIDE and type(value) not in (str, int, bool):
         require_acyclic(value)
     return msgpack.encode(value)
 

@@ -24,7 +24,7 @@ _TINY_PER_SECOND: Final = 4096
 
 
 class _Connection(ClientConnection):
-    """Disconnects a server that floods it with tiny frames.
+    """Disconnects a server that floods it with tiny frames, or answers the handshake at length.
 
     The library parses all that has arrived in one go, which can take a second, and its caller never
     sees pings and fragments.
@@ -33,11 +33,15 @@ class _Connection(ClientConnection):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self._tiny_frames = LeakyBucket()
+        self._received = 0
 
     def data_received(self, data: bytes) -> None:
         for start in range(0, len(data), _SLICE):
-            if not start or not self.transport.is_closing():
-                super().data_received(data[start : start + _SLICE])
+            if self.response is None and self._received > 2 * _SLICE:
+                self.transport.abort()
+            elif not start or not self.transport.is_closing():
+                self._received += len(part := data[start : start + _SLICE])
+                super().data_received(part)
 
     def process_event(self, event: Event) -> None:
         if isinstance(event, Frame) and len(event.data) < 1024:
