@@ -62,9 +62,7 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     # The log's clock never goes back, and a timer that cannot be read would stop every member.
     commands, now = Codec(state).commands, time.time()
     highest = now * 1e6  # No honest list sets a timer every microsecond.
-    timeline = Timeline(
-        now=min(old.now, now), next_timer=old.next_timer if old.next_timer < highest else 1
-    )
+    timeline = Timeline("", min(old.now, now), old.next_timer if old.next_timer < highest else 1)
     for number, timer in old.timers.items():
         with suppress(DecodeError, OverflowError):
             commands.decode_all([timer.command])
@@ -168,7 +166,7 @@ class Copies:
             elif old.moved_to == self.store.key:  # A mere visit must not take it away.
                 old.area.removeItem(item)
         if self.missing and (contents := await old.salvage(self._make_state(), closer)):
-            reason = "forked" if is_fork else "replaced"
+            reason = "forked" if is_fork else "journal"
             fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
         self._compared_at = 0
         return fits

@@ -261,6 +261,7 @@ class Presenter:
         is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
         notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
+        versions = self.copies.set_aside() if link.left_behind else []
         return Facts(
             status,
             noun,

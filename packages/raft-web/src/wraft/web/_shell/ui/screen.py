@@ -59,7 +59,7 @@ class Facts(NamedTuple):
     is_owner: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
-    has_old_version: bool = False  # from which items can be added, while there are such changes
+    has_old_version: bool = False  # of that link's journal, which lacks those changes
     offers_new_link: bool = False
 
     estimate: StorageEstimate = StorageEstimate()
@@ -153,6 +153,7 @@ _UNSTORABLE: Final = (
 _UNDONE: Final = f"A bug in the app showed a change that was never saved. {_TELL_AUTHOR}"
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
+    "journal": "This device kept its earlier version, which may have changes that are missing.",
     "forked": (
         "This {noun} also continues under another link, with changes that are missing here. Add "
         "them only if everybody who has this link may see them."
