@@ -10,22 +10,21 @@ channel ends if it loses a frame, which makes it ordered and reliable, as `PeerP
 """
 
 import os
-import time
 from collections import Counter
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
 import msgspec
 
-from wraft.transport.common import ConnectionSettings, LossReason
-from wraft.transport.common.unstable import Callbacks
+from wraft.transport.common import LossReason
 from wraft.transport.common.unstable.cipher import Cipher
-from wraft.transport.common.unstable.fencing import Comparison, Fence
+from wraft.transport.common.unstable.fencing import Comparison
 from wraft.transport.common.unstable.peer_protocol import LOW_THRESHOLD, Channel, PeerProtocol
 from wraft.transport.common.unstable.peer_table import PeerTable
 from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper._connection import KeeperConnection, KeeperEvent
+from wraft.transport.keeper._connection import KeeperConnection
 from wraft.transport.keeper._sealing import Forged
 
 # The data of a `frames.Relay` are one of these bytes, a nonce, and the rest.
@@ -117,43 +116,24 @@ class RelayChannel:
 
 
 # mypy checks the bound before it knows the types of the attributes of `RelayChannel`.
+@dataclass(eq=False, repr=False, kw_only=True)
 class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
-    """The connections to all members that a keeper can reach, except the `excluded` ones.
+    """The connections to all members that a keeper can reach, except the `excluded` ones."""
 
-    :param derive: returns the cipher for the `info` of HKDF
-    """
-
-    def __init__(
-        self,
-        member: str,
-        keepers: Sequence[KeeperConnection],
-        *,
-        derive: Callable[[bytes], Cipher],
-        fence: Fence,
-        callbacks: Callbacks[KeeperEvent],
-        settings: ConnectionSettings,
-    ) -> None:
-        super().__init__(
-            member,
-            fence=fence,
-            callbacks=callbacks,
-            clock=time.monotonic,
-            settings=settings,
-        )
-        self.excluded: frozenset[str] = frozenset()
-        """The peers that another transport has connected."""
-        self.needed: frozenset[str] | None = None
-        """The only peers to connect to, or None for all."""
-        self.is_paused = False
-        self._keepers = keepers
-        self._derive = derive
-        self._channels: dict[bytes, RelayChannel] = {}
-        """All channels by local nonce, including those to older incarnations, which `current`
-        lacks."""
-        self._offers: dict[str, bytes] = {}
-        self._was_unneeded: frozenset[str] = frozenset()
-        self._rounds = 0
-        self._handshakes = Counter[KeeperConnection]()
+    keepers: Sequence[KeeperConnection]
+    derive: Callable[[bytes], Cipher]
+    """Returns the cipher for the `info` of HKDF."""
+    excluded: frozenset[str]
+    """The peers that another transport has connected."""
+    needed: frozenset[str] | None = None
+    """The only peers to connect to, or None for all."""
+    is_paused: bool = False
+    _channels: dict[bytes, RelayChannel] = field(default_factory=dict)
+    """All channels by local nonce, including those to older incarnations, which `current` lacks."""
+    _offers: dict[str, bytes] = field(default_factory=dict)
+    _was_unneeded: frozenset[str] = frozenset()
+    _rounds: int = 0
+    _handshakes: Counter[KeeperConnection] = field(default_factory=Counter)
 
     def update(self) -> None:
         """End the connections that have lost their route, and offer the missing ones."""
@@ -165,16 +145,16 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
 
     def tick(self) -> None:
         """Run the periodic checks of all connections."""
-        now = self._clock()
+        now = self.clock()
         self._rounds += 1
         self._handshakes.clear()
-        self._fence.tick(now)
+        self.fence.tick(now)
         # Wait one round before closing an unneeded connection: messages may be in flight.
         before = self._was_unneeded
         self._was_unneeded = frozenset(peer for peer in self.current if not self._needs(peer))
         unneeded = before & self._was_unneeded
         for peer, channel in list(self.current.items()):
-            if peer in unneeded and self._member < peer:
+            if peer in unneeded and self.member < peer:
                 channel.protocol.end(LossReason.UNNEEDED, "the relay is not needed")
             else:
                 channel.protocol.tick(now)
@@ -195,7 +175,7 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
                 return True
         elif self.is_paused or peer not in keeper.peers:
             return False
-        elif kind == _OFFER and peer < self._member:
+        elif kind == _OFFER and peer < self.member:
             channel = self.current.get(peer)
             # One keeper must not end a connection that works through another.
             is_elsewhere = channel and channel.protocol.connected and channel.keeper is not keeper
@@ -218,12 +198,12 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
         return peer not in self.excluded and (self.needed is None or peer in self.needed)
 
     def _offer(self, *, again: bool) -> None:
-        if self._callbacks.stopped or self.is_paused:
+        if self.callbacks.stopped or self.is_paused:
             return
         routes: dict[str, list[KeeperConnection]] = {}
-        for keeper in self._keepers:
+        for keeper in self.keepers:
             for peer in keeper.peers.keys() - self.current.keys():
-                if self._member < peer and self._needs(peer):
+                if self.member < peer and self._needs(peer):
                     routes.setdefault(peer, []).append(keeper)
         before = self._offers
         self._offers = {peer: before.get(peer) or os.urandom(_NONCE_BYTES) for peer in routes}
@@ -239,16 +219,16 @@ class Relay(PeerTable[RelayChannel]):  # type: ignore[type-var]
             self.drop(old, LossReason.RESTARTED, "the peer has connected again")
         channel = self.current[peer] = self._channels[nonce] = RelayChannel(
             keeper,
-            (self._member, nonce),
+            (self.member, nonce),
             (peer, peer_nonce),
-            derive=self._derive,
+            derive=self.derive,
             make_protocol=self._make_protocol,
             on_closed=lambda: self._channels.pop(nonce, None),
         )
         return channel
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
-        if self._fence.seen.add(protocol.peer, protocol.peer_incarnation) is Comparison.OLDER:
+        if self.fence.seen.add(protocol.peer, protocol.peer_incarnation) is Comparison.OLDER:
             self.drop_older(self.current[protocol.peer])
         else:
             super()._on_connected(protocol)

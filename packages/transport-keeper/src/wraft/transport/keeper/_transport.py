@@ -1,6 +1,7 @@
 """`KeeperTransport`, the base class of the keeper transports for processes and pages."""
 
 import asyncio
+import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from functools import partial
@@ -127,14 +128,15 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         mesh: _Mesh = _Mesh(callbacks, self._settings.ping_interval)
         mesh.keepers = self._make_connections(mesh)
         mesh.relay = Relay(
-            node_id,
-            mesh.keepers,
+            member=node_id,
+            keepers=mesh.keepers,
             derive=partial(self._platform.cipher, secret),
             fence=Fence(node_id, self._history, callbacks, mesh.on_superseded),
             callbacks=callbacks,
+            clock=time.monotonic,
             settings=self._settings,
+            excluded=self._excluded,
         )
-        mesh.relay.excluded = self._excluded
         self._mesh, self._protocols = mesh, mesh.relay.connected
         mesh.start(node_id)
 

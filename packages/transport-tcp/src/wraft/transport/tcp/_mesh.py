@@ -69,7 +69,7 @@ class Mesh:
         self._fence = Fence(member, history, callbacks, self._on_superseded)
         self._fence.seen.add(member, self._fence.own)
         self.table = TcpPeers(
-            member,
+            member=member,
             fence=self._fence,
             callbacks=callbacks,
             clock=self._loop.time,

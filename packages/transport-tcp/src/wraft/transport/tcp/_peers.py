@@ -8,22 +8,20 @@ it never abandons a good connection for one that was started earlier.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
 from wraft.transport.common import (
     AddressFailed,
     ConnectionFailed,
-    ConnectionSettings,
     LossReason,
     OlderIncarnationSeen,
     PeerConnected,
     PeerLost,
     SupersededBy,
 )
-from wraft.transport.common.unstable import Callbacks
-from wraft.transport.common.unstable.fencing import Comparison, Fence
+from wraft.transport.common.unstable.fencing import Comparison
 from wraft.transport.common.unstable.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol
 from wraft.transport.common.unstable.peer_table import PeerTable
@@ -72,32 +70,14 @@ class Peering:
 
 
 # mypy checks the bound before it knows the types of the properties of `Peering`.
+@dataclass(eq=False, repr=False, kw_only=True)
 class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
-    """Chooses one TCP connection to each peer.
+    """Chooses one TCP connection to each peer."""
 
-    :param wants: whether a connection is allowed, and needed by this member or by the peer
-    """
-
-    def __init__(
-        self,
-        member: str,
-        *,
-        fence: Fence,
-        callbacks: Callbacks[TcpEvent],
-        clock: Callable[[], float],
-        settings: ConnectionSettings,
-        wants: Callable[[Peering], bool],
-    ) -> None:
-        super().__init__(
-            member,
-            fence=fence,
-            callbacks=callbacks,
-            clock=clock,
-            settings=settings,
-        )
-        self._wants = wants
-        self._lost: dict[str, str] = {}
-        """The name of the latest connection to each peer that this member has lost."""
+    wants: Callable[[Peering], bool]
+    """Whether a connection is allowed, and needed by this member or by the peer."""
+    _lost: dict[str, str] = field(default_factory=dict)
+    """The name of the latest connection to each peer that this member has lost."""
 
     def last_lost(self, peer: str) -> str:
         return self._lost.get(peer, "")
@@ -108,7 +88,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
         """Add an authenticated connection. Returns None if it leads to an older incarnation."""
         peer = identity.member
         peering = Peering(connection, identity, name, self._make_protocol(peer, connection))
-        comparison = self._fence.seen.add(peer, identity.incarnation)
+        comparison = self.fence.seen.add(peer, identity.incarnation)
         if comparison is Comparison.OLDER:
             self._supersede(peering)
             return None
@@ -120,10 +100,10 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
     def choose(self, peering: Peering, info: PeerInfo) -> None:
         """Handle the peer's first `PeerInfo`. The chooser then uses the connection or closes it."""
         peering.info = info
-        if self._member > peering.peer:
+        if self.member > peering.peer:
             return
         current = self.current.get(peering.peer)
-        if not self._wants(peering) or (
+        if not self.wants(peering) or (
             current is not None
             and current.identity.process == peering.identity.process
             and current.name != info.lost
@@ -137,7 +117,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
         """The peer has chosen this connection. Or it says that a newer incarnation of us runs."""
         if frame[:1] == _SUPERSEDED:
             if isinstance(superseded := decode(frame), Superseded):
-                self._fence.on_frame(peering.protocol, superseded)
+                self.fence.on_frame(peering.protocol, superseded)
             return
         self._use(peering)
         peering.protocol.receive(frame)
@@ -155,7 +135,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
     def tick(self, now: float) -> None:
         """Run the periodic checks of all connections."""
         for peering in list(self.current.values()):
-            if self._wants(peering):
+            if self.wants(peering):
                 peering.protocol.tick(now)
             else:
                 self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")

@@ -5,6 +5,7 @@ choosing connections.
 """
 
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
 from wraft.transport.common._events import (
@@ -28,27 +29,19 @@ NEWER_RUNS = "a newer incarnation of the peer is running"
 PeeringT = TypeVar("PeeringT", bound=Peering)
 
 
+@dataclass(eq=False, repr=False, kw_only=True)
 class PeerTable(Generic[PeeringT]):
     """The connections of `member`. A subclass adds each one that it uses to `current`."""
 
-    def __init__(
-        self,
-        member: str,
-        *,
-        fence: Fence,
-        callbacks: Callbacks[PeerConnected | PeerLost | ConnectionFailed | SupersededBy],
-        clock: Callable[[], float],
-        settings: ConnectionSettings,
-    ) -> None:
-        self.connected: dict[str, PeerProtocol] = {}
-        """The connections that are ready for messages."""
-        self.current: dict[str, PeeringT] = {}
-        """The connections in use, including those that are still in their handshake."""
-        self._member = member
-        self._fence = fence
-        self._callbacks = callbacks
-        self._clock = clock
-        self._settings = settings
+    member: str
+    fence: Fence
+    callbacks: Callbacks[PeerConnected | PeerLost | ConnectionFailed | SupersededBy]
+    clock: Callable[[], float]
+    settings: ConnectionSettings
+    connected: dict[str, PeerProtocol] = field(default_factory=dict)
+    """The connections that are ready for messages."""
+    current: dict[str, PeeringT] = field(default_factory=dict)
+    """The connections in use, including those that are still in their handshake."""
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all connections in use."""
@@ -67,13 +60,13 @@ class PeerTable(Generic[PeeringT]):
 
     def yield_to(self, own: Incarnation, newer: Incarnation, stop: Callable[[], None]) -> None:
         """Tell the peers and the user that a newer incarnation of this member runs, and `stop`."""
-        if self._callbacks.stopped:
+        if self.callbacks.stopped:
             return
         for protocol in self.connected.values():
-            protocol.send_ahead(Yielded(self._member, own))
-        self._callbacks.emit(SupersededBy(newer.number))
+            protocol.send_ahead(Yielded(self.member, own))
+        self.callbacks.emit(SupersededBy(newer.number))
         stop()
-        self._callbacks.superseded()
+        self.callbacks.superseded()
 
     def close(self) -> None:
         """Close all connections, also those to older incarnations, and report nothing."""
@@ -82,27 +75,27 @@ class PeerTable(Generic[PeeringT]):
             peering.protocol.close(LEAVING)
             peering.connection.close()
         self.current.clear()
-        self._fence.stop()
+        self.fence.stop()
 
     def _make_protocol(self, peer: str, channel: Channel) -> PeerProtocol:
         return PeerProtocol(
-            self._member,
+            self.member,
             peer,
             channel,
-            settings=self._settings,
-            clock=self._clock,
-            deliver=self._callbacks.deliver,
+            settings=self.settings,
+            clock=self.clock,
+            deliver=self.callbacks.deliver,
             on_connected=self._on_connected,
             on_ended=self._on_ended,
-            on_incarnation_frame=self._fence.on_frame,
-            incarnation=self._fence.own,
+            on_incarnation_frame=self.fence.on_frame,
+            incarnation=self.fence.own,
         )
 
     def _on_connected(self, protocol: PeerProtocol) -> None:
         self.connected[protocol.peer] = protocol
-        self._fence.inform(protocol)
-        self._callbacks.emit(PeerConnected(protocol.peer))
-        self._callbacks.peers_changed(frozenset(self.connected))
+        self.fence.inform(protocol)
+        self.callbacks.emit(PeerConnected(protocol.peer))
+        self.callbacks.peers_changed(frozenset(self.connected))
 
     def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
         peering = self.current.get(protocol.peer)
@@ -113,10 +106,10 @@ class PeerTable(Generic[PeeringT]):
         peer = peering.protocol.peer
         del self.current[peer]
         if self.connected.pop(peer, None) is None:
-            self._callbacks.emit(ConnectionFailed(peer, reason, detail))
+            self.callbacks.emit(ConnectionFailed(peer, reason, detail))
             return
-        self._callbacks.emit(PeerLost(peer, reason, detail))
-        self._callbacks.peers_changed(frozenset(self.connected))
+        self.callbacks.emit(PeerLost(peer, reason, detail))
+        self.callbacks.peers_changed(frozenset(self.connected))
 
     def _supersede(self, older: PeeringT) -> None:
         """Tell an older incarnation of a peer that a newer one runs, and close its connection."""
@@ -124,10 +117,10 @@ class PeerTable(Generic[PeeringT]):
 
         def on_yielded() -> None:
             if (protocol := self.connected.get(peer)) is not None:
-                self._fence.inform(protocol)
+                self.fence.inform(protocol)
 
-        if (newest := self._fence.seen.newest(peer)) is not None:
-            self._fence.close_superseded(self._clock(), older, newest, on_yielded)
+        if (newest := self.fence.seen.newest(peer)) is not None:
+            self.fence.close_superseded(self.clock(), older, newest, on_yielded)
 
 
 def _stats_of(protocol: PeerProtocol) -> PeerStats:

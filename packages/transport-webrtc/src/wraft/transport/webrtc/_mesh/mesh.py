@@ -91,14 +91,14 @@ class Mesh:
         ]
         self._negotiator = Negotiator(member, rng=rng)
         self._table = WebRTCPeers(
-            member,
-            connect=connect,
+            member=member,
+            make_connection=connect,
             negotiator=self._negotiator,
             fence=self._fence,
             callbacks=callbacks,
             clock=clock,
             settings=settings,
-            on_ended=self._schedule,
+            schedule=self._schedule,
         )
         self.connected = self._table.connected
         """The connections that are ready for messages."""

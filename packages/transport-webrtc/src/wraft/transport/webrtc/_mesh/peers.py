@@ -7,20 +7,19 @@ The older incarnation is told why.
 """
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from typing import Protocol
 
 from wraft.transport.common import (
     ConnectionFailed,
-    ConnectionSettings,
     LossReason,
     PeerState,
     PeerStats,
 )
-from wraft.transport.common.unstable import Callbacks, IceServer
-from wraft.transport.common.unstable.fencing import Comparison, Fence
+from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.unstable.fencing import Comparison
 from wraft.transport.common.unstable.peer_protocol import LEAVING, Channel, PeerProtocol
 from wraft.transport.common.unstable.peer_table import PeerTable
-from wraft.transport.webrtc._events import TransportEvent
 from wraft.transport.webrtc._mesh.negotiation import Negotiator
 from wraft.transport.webrtc._signalling.signals import Candidate
 
@@ -115,37 +114,17 @@ Connect = Callable[[Peering, Sequence[IceServer]], WebRTCConnection]
 with the reason if none can be made."""
 
 
+@dataclass(eq=False, repr=False, kw_only=True)
 class WebRTCPeers(PeerTable[Peering]):
-    """Opens the WebRTC connections, and keeps the negotiator informed about them.
+    """Opens the WebRTC connections, and keeps the negotiator informed about them."""
 
-    :param on_ended: called when a connection ends unexpectedly, which may change a deadline
-    """
-
-    def __init__(
-        self,
-        member: str,
-        *,
-        connect: Connect,
-        negotiator: Negotiator,
-        fence: Fence,
-        callbacks: Callbacks[TransportEvent],
-        clock: Callable[[], float],
-        settings: ConnectionSettings,
-        on_ended: Callable[[], None],
-    ) -> None:
-        super().__init__(
-            member,
-            fence=fence,
-            callbacks=callbacks,
-            clock=clock,
-            settings=settings,
-        )
-        self.deadline: float | None = None
-        self._connect = connect
-        self._negotiator = negotiator
-        self._ended = on_ended
-        self._attempts: dict[str, Peering] = {}
-        """Connections that are not established yet. Once they are, they move to `current`."""
+    make_connection: Connect
+    negotiator: Negotiator
+    schedule: Callable[[], None]
+    """Called when a connection ends unexpectedly, which may change a deadline."""
+    deadline: float | None = None
+    _attempts: dict[str, Peering] = field(default_factory=dict)
+    """Connections that are not established yet. Once they are, they move to `current`."""
 
     def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> bool:
         """Open a connection. If the platform cannot, report the failure and return False."""
@@ -153,15 +132,15 @@ class WebRTCPeers(PeerTable[Peering]):
         if not any(server.is_relay() for server in ice_servers):
             peering.hint = _NO_TURN_SERVER
         try:
-            connection = self._connect(peering, ice_servers)
+            connection = self.make_connection(peering, ice_servers)
         except OSError as error:
-            self._negotiator.on_lost(self._clock(), peer, peering.offer)
-            self._callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
+            self.negotiator.on_lost(self.clock(), peer, peering.offer)
+            self.callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
             return False
         peering.attach(connection, self._make_protocol(peer, connection))
         self._attempts[peer] = peering
         if self.deadline is None:
-            self.deadline = self._clock() + self._settings.ping_interval
+            self.deadline = self.clock() + self.settings.ping_interval
         return True
 
     def find(self, peer: str, offer: str) -> Peering | None:
@@ -170,7 +149,7 @@ class WebRTCPeers(PeerTable[Peering]):
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
-        waiting = dict.fromkeys(self._negotiator.present, PeerStats(PeerState.WAITING))
+        waiting = dict.fromkeys(self.negotiator.present, PeerStats(PeerState.WAITING))
         connecting = dict.fromkeys(self._attempts, PeerStats(PeerState.CONNECTING))
         return dict(sorted((waiting | connecting | super().stats()).items()))
 
@@ -178,7 +157,7 @@ class WebRTCPeers(PeerTable[Peering]):
         """Run the periodic checks of all connections, if they are due."""
         if self.deadline is None or now < self.deadline:
             return
-        self.deadline = now + self._settings.ping_interval
+        self.deadline = now + self.settings.ping_interval
         for peering in [*self.current.values(), *self._attempts.values()]:
             peering.protocol.tick(now)
         if not self.current and not self._attempts:
@@ -197,16 +176,16 @@ class WebRTCPeers(PeerTable[Peering]):
     def _on_connected(self, protocol: PeerProtocol) -> None:
         peer = protocol.peer
         new, former = self._attempts[peer], self.current.get(peer)
-        comparison = self._fence.seen.add(peer, protocol.peer_incarnation)
+        comparison = self.fence.seen.add(peer, protocol.peer_incarnation)
         if comparison is Comparison.OLDER:
-            self._negotiator.on_lost(self._clock(), peer, new.offer)
+            self.negotiator.on_lost(self.clock(), peer, new.offer)
             self.drop_older(new)
-            self._ended()
+            self.schedule()
             return
-        self._negotiator.on_connected(self._clock(), peer, new.offer)
+        self.negotiator.on_connected(self.clock(), peer, new.offer)
         if former is not None and comparison is Comparison.NEWER:
             self.drop_older(former)
-            self._ended()
+            self.schedule()
         elif former is not None:
             self.drop(former, LossReason.RESTARTED, "the peer has connected again")
         if protocol.connected:  # a callback about the loss may have closed this connection too
@@ -215,9 +194,9 @@ class WebRTCPeers(PeerTable[Peering]):
 
     def _on_ended(self, protocol: PeerProtocol, reason: LossReason, detail: str) -> None:
         peering = next(one for one in self._peerings_of(protocol.peer) if one.protocol is protocol)
-        self._negotiator.on_lost(self._clock(), protocol.peer, peering.offer)
+        self.negotiator.on_lost(self.clock(), protocol.peer, peering.offer)
         self.drop(peering, reason, detail)
-        self._ended()
+        self.schedule()
 
     def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
         if self._attempts.get(peering.peer) is not peering:
@@ -225,6 +204,6 @@ class WebRTCPeers(PeerTable[Peering]):
             return
         del self._attempts[peering.peer]
         if (standing := self.current.get(peering.peer)) is not None:
-            self._negotiator.go_back(self._clock(), peering.peer, standing.offer)
+            self.negotiator.go_back(self.clock(), peering.peer, standing.offer)
         hint = peering.hint if reason in _NETWORK_FAILURES else None
-        self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
+        self.callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
