@@ -88,7 +88,7 @@ class BrowserSocket:
             # the reason in its console only.
             self._failed = asyncio.get_running_loop().call_soon(owner.on_closed)
             return
-        self._handlers.on(self._socket, "onopen", self._on_open)
+        self._handlers.on(self._socket, "onopen", lambda _: owner.on_opened())
         self._handlers.on_message(self._socket, self._on_message)
         self._handlers.on(self._socket, "onclose", self._on_close)
 
@@ -102,9 +102,6 @@ class BrowserSocket:
             self._failed.cancel()
         else:
             self._socket.close()
-
-    def _on_open(self, _event: object) -> None:
-        self._owner.on_opened()
 
     def _on_message(self, data: object) -> None:
         if isinstance(data, str):

@@ -52,10 +52,12 @@ class BrowserConnection:
         self._send = frames().sender(self._channel)
         self._handlers.on(self._connection, "onicecandidate", self._on_candidate)
         self._handlers.on(self._connection, "onconnectionstatechange", self._on_state)
-        self._handlers.on(self._channel, "onopen", self._on_open)
+        self._handlers.on(self._channel, "onopen", lambda _: self._peering.on_opened())
         self._handlers.on_frame(self._channel, self._on_frame)
-        self._handlers.on(self._channel, "onbufferedamountlow", self._on_low)
-        self._handlers.on(self._channel, "onclose", self._on_close)
+        self._handlers.on(
+            self._channel, "onbufferedamountlow", lambda _: self._peering.on_drained()
+        )
+        self._handlers.on(self._channel, "onclose", lambda _: self._end("the channel was closed"))
 
     # ---------------------------------------------------------------------------------- the channel
 
@@ -75,15 +77,6 @@ class BrowserConnection:
 
     def _on_frame(self, size: int) -> None:
         self._peering.receive(self._memory[:size].tobytes())
-
-    def _on_open(self, _event: object) -> None:
-        self._peering.on_opened()
-
-    def _on_low(self, _event: object) -> None:
-        self._peering.on_drained()
-
-    def _on_close(self, _event: object) -> None:
-        self._end("the channel was closed")
 
     # ------------------------------------------------------------------------------- the connection
 

@@ -56,11 +56,11 @@ class NativeConnection:
         self._association = CorrectedAssociation.install(self._connection)
         self._checks = IceChecks.of(self._association)
         self._connection.on("connectionstatechange", self._on_state)
-        self._connection.on("datachannel", self._on_other_channel)
+        self._connection.on("datachannel", lambda _: self._on_message(_INVALID_FRAME))
         self._channel.on("open", self._on_open)
         self._channel.on("message", self._on_message)
         self._channel.on("bufferedamountlow", self._on_drained)
-        self._channel.on("close", self._on_close)
+        self._channel.on("close", lambda: self._end("the channel was closed"))
 
     # ---------------------------------------------------------------------------------- the channel
 
@@ -82,9 +82,6 @@ class NativeConnection:
         if not self._closed:
             self._peering.receive(message if isinstance(message, bytes) else _INVALID_FRAME)
 
-    def _on_other_channel(self, _channel: object) -> None:
-        self._on_message(_INVALID_FRAME)
-
     def _on_open(self) -> None:
         if not self._closed:
             self._peering.on_opened()
@@ -92,9 +89,6 @@ class NativeConnection:
     def _on_drained(self) -> None:
         if not self._closed:
             self._peering.on_drained()
-
-    def _on_close(self) -> None:
-        self._end("the channel was closed")
 
     # ------------------------------------------------------------------------------- the connection
 
