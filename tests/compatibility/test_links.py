@@ -13,7 +13,7 @@ from wraft.transport.common.unstable.peer_protocol import Handshake
 from wraft.transport.common.unstable.signalling import ServerFrame
 from wraft.transport.webrtc import SignalIgnored
 from wraft.transport.webrtc._signalling import frames as signalling
-from wraft.transport.webrtc._signalling.signals import Authenticator, read_body, write_body
+from wraft.transport.webrtc._signalling.signals import Authenticator, read_body
 
 KEY = "0123456789abcdef" * 2
 MEMBER, PEER = "00000000000000aa", "00000000000000bb"
@@ -60,7 +60,7 @@ def test_a_message_in_chunks() -> None:
 def test_signals_are_believed() -> None:
     for text in kept("signals.json"):
         body = read_body(json.loads(text))
-        assert msgspec.json.encode(write_body(body)).decode() == text
+        assert msgspec.json.encode(body).decode() == text
         assert Authenticator(PEER, KEY).verify(MEMBER, body)
 
 

@@ -1,5 +1,6 @@
 """The JSON of signal bodies."""
 
+import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -9,7 +10,6 @@ from wraft.transport.webrtc._signalling.signals import (
     Candidate,
     Wanted,
     read_body,
-    write_body,
 )
 
 
@@ -35,7 +35,7 @@ from wraft.transport.webrtc._signalling.signals import (
     ids=repr,
 )
 def test_a_body_is_written_and_read(body: Body, written: dict[str, object]) -> None:
-    assert write_body(body) == written
+    assert msgspec.to_builtins(body) == written
     assert read_body({**written, "field of a newer version": 1}) == body
 
 

@@ -25,7 +25,7 @@ from wraft.transport.webrtc._mesh.negotiation import MAX_PEERS, Negotiator, Stag
 from wraft.transport.webrtc._mesh.peers import Connect, Peering, WebRTCPeers
 from wraft.transport.webrtc._signalling import frames
 from wraft.transport.webrtc._signalling.client import IntroducerClient
-from wraft.transport.webrtc._signalling.signals import Authenticator, Wanted, read_body, write_body
+from wraft.transport.webrtc._signalling.signals import Authenticator, Wanted, read_body
 
 _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
@@ -267,7 +267,7 @@ class Mesh:
                         peering.connection.make_answer(sdp)
                 case negotiation.SendBody(peer, body):
                     if introducer := self._room.route(peer):
-                        introducer.signal(peer, write_body(self._authenticator.sign(peer, body)))
+                        introducer.signal(peer, self._authenticator.sign(peer, body))
                 case SignalIgnored():
                     self._callbacks.emit(action)
                 case _:

@@ -134,7 +134,7 @@ class IntroducerClient:
         self.connect()
         self._on_disconnected(self)
 
-    def signal(self, to: str, body: dict[str, Any]) -> None:
+    def signal(self, to: str, body: object) -> None:
         """Send a signal to another member. It is dropped if the client is not in the room."""
         if self._phase is _Phase.JOINED:
             self._send({"type": "signal", "to": to, "body": body})

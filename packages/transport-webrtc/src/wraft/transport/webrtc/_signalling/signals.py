@@ -5,7 +5,7 @@ docs/reference/webrtc.md has the table. In all of them, `mac` authenticates the 
 """
 
 import hmac
-from typing import Annotated, Any
+from typing import Annotated
 
 import msgspec
 
@@ -79,12 +79,6 @@ def read_body(body: object) -> Body:
     except msgspec.ValidationError as error:
         raise ValueError(str(error)) from error
     return read
-
-
-def write_body(body: Body) -> dict[str, Any]:
-    """Convert a body to a JSON object."""
-    built: dict[str, Any] = msgspec.to_builtins(body)
-    return built
 
 
 # ----------------------------------------------------------------------------------- authentication
