@@ -34,7 +34,7 @@ from wraft.core.errors import StateFailed, StorageFull, StorageInUse
 from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
-from wraft.web._shell.model.lost_majority import is_majority_lost, is_member, needs_new_cluster
+from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
 from wraft.web._shell.storage.people import people_in
 
@@ -226,7 +226,7 @@ class LinkRotation:
     def lacks_majority(self) -> bool:
         """Whether no leader can be expected, as opposed to an election being in progress."""
         status = self._node.status()
-        is_outside = not is_member(status, status.node_id)
+        is_outside = status.node_id not in members_of(status)
         return status.leader is None and (is_outside or needs_new_cluster(status))
 
     # --- step 1 -----------------------------------------------------------------------------------
@@ -283,12 +283,7 @@ class LinkRotation:
 
     def on_status(self, status: Status) -> None:
         """Handle a change of the members or the metadata. Also call this once at startup."""
-        known = {
-            *status.voters,
-            *status.configuration.outgoing,
-            *status.learners,
-            *status.configuration.tombstones,
-        }
+        known = {*members_of(status), *status.configuration.tombstones}
         if not (self.notes.was_shared or all(map(is_keeper, known - {status.node_id}))):
             self.note(was_shared=True)
         metadata = self._node.admin.metadata

@@ -85,9 +85,9 @@ def is_majority_lost(status: Status) -> bool:
     return any(len(electorate & set(voters)) <= len(voters) // 2 for voters in majorities)
 
 
-def is_member(status: Status, node_id: str) -> bool:
-    """Whether the configuration has `node_id`."""
-    return node_id in {*status.voters, *status.configuration.outgoing, *status.learners}
+def members_of(status: Status) -> tuple[str, ...]:
+    """Return the voters, the outgoing voters and the learners. An id may occur twice."""
+    return *status.voters, *status.configuration.outgoing, *status.learners
 
 
 def _seeks_leader(status: Status) -> bool:
@@ -97,4 +97,4 @@ def _seeks_leader(status: Status) -> bool:
 
 
 def _lacks_leader(status: Status) -> bool:
-    return _seeks_leader(status) and is_member(status, status.node_id)
+    return _seeks_leader(status) and status.node_id in members_of(status)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from wraft.core import errors, is_keeper
 from wraft.web import html as h
+from wraft.web._shell.model.lost_majority import members_of
 from wraft.web._shell.ui.messages import Message, Question, button, error_text
 
 if TYPE_CHECKING:
@@ -32,14 +33,7 @@ def member_list(
         return button(label, "remove", partial(ask, member), "plain", **more)
 
     removable, rows = removable_members(status), []
-    known = (
-        *status.voters,
-        *status.configuration.outgoing,
-        *status.learners,
-        status.node_id,
-        *status.connected,
-    )
-    for member in dict.fromkeys(known):
+    for member in dict.fromkeys((*members_of(status), status.node_id, *status.connected)):
         name = with_names(member)
         title = title_of(status, member) if name == member else name
         text = f"{title[0].upper()}{title[1:]} ({member})" if title else member

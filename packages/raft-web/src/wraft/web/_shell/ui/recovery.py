@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from wraft.core import is_keeper
 from wraft.core.unstable import term_text
 from wraft.web import html as h
-from wraft.web._shell.model.lost_majority import is_member
+from wraft.web._shell.model.lost_majority import members_of
 from wraft.web._shell.ui.members import title_of
 from wraft.web._shell.ui.messages import Question
 
@@ -78,8 +78,7 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
 
 def member_logs(status: Status) -> list[MemberLog]:
     """The data of each connected node, and the members that are not connected."""
-    known = (*status.voters, *status.configuration.outgoing, *status.learners)
-    everyone = dict.fromkeys((status.node_id, *status.connected, *known))
+    everyone = dict.fromkeys((status.node_id, *status.connected, *members_of(status)))
     newest = max(_up_to_date(status, node_id) for node_id in everyone)
     return [
         MemberLog(
@@ -98,7 +97,7 @@ def new_cluster_question(status: Status) -> Question:
         return _skip_question(status)
     if status.keepers:
         return _RESTORE
-    others = {*status.voters, *status.configuration.outgoing, *status.learners} - {status.node_id}
+    others = {*members_of(status)} - {status.node_id}
     lines = ["This device continues alone with its copy. Others can join it with the same link."]
     if others:
         lines.append(
@@ -156,7 +155,7 @@ def _wait(status: Status) -> str:
     return (
         f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
         "everything resumes automatically, and nothing is lost."
-        + (_CLEARED if any(not is_member(status, peer) for peer in status.connected) else "")
+        + (_CLEARED if {*status.connected} - {*members_of(status)} else "")
         + " If they have made a new link, ask for it."
         + " If they will never return, choose a device to continue with."
     )
@@ -168,7 +167,7 @@ def _losses(status: Status) -> list[str]:
     lines = [
         f"Device {peer} has a newer copy. Changes that only it has will be lost."
         for peer, log in sorted(status.recovery.log_summaries.items())
-        if (log.last_log_term, log.last_log_index) > own and is_member(status, peer)
+        if (log.last_log_term, log.last_log_index) > own and peer in members_of(status)
     ]
     if missing := _missing_voters(status):
         lines.append(f"Changes known only to {_names(missing)} will be missing.")
@@ -210,7 +209,7 @@ def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:
     if node_id == status.node_id:
         return status.log.last_term, status.log.last_index, not status.recovering
     log = status.recovery.log_summaries.get(node_id)
-    if log is None or not is_member(status, node_id):
+    if log is None or node_id not in members_of(status):
         return 0, 0, False
     return log.last_log_term, log.last_log_index, not log.recovering
 
