@@ -12,7 +12,7 @@ from wraft.web._shell.model.lost_majority import (
     MajorityWatch,
     is_majority_lost,
 )
-from wraft.web._shell.ui.recovery import describe_offer, member_logs, new_cluster_question
+from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question, newest_members
 from wraft.web.html import nodes
 from wraft.web.testing import _text
 
@@ -121,7 +121,7 @@ def test_the_member_with_the_newest_log_is_recommended(
     log: PeerLogSummary, newest: set[str]
 ) -> None:
     status = make_status(leader=None, connected=("b",), log_summaries={"b": log})
-    assert {log.node_id for log in member_logs(status) if log.newest} == newest
+    assert newest_members(status) == newest
     advice = "No device that is here" if "a" in newest else "Device b has a newer copy"
     assert advice in _text(nodes([describe_offer(status, str)]))
 
@@ -130,7 +130,7 @@ def test_a_non_member_is_never_recommended() -> None:
     """It may have been removed, or be of another generation of this cluster."""
     summaries = {"x": PeerLogSummary(99, 9, 9, False)}
     status = make_status(leader=None, connected=("x",), log_summaries=summaries)
-    assert {log.node_id for log in member_logs(status) if log.newest} == {"a"}
+    assert newest_members(status) == {"a"}
     assert "99" not in question(status)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from wraft.core import is_keeper
 from wraft.core.unstable import term_text
@@ -34,22 +34,12 @@ _RESTORE: Final = Question(
 )
 
 
-class MemberLog(NamedTuple):
-    """A member and the data it has."""
-
-    node_id: str
-    title: str  # "this device" or ""
-    facts: str
-    newest: bool  # no connected member has newer data
-
-
 def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
     """Say why nothing is saved, how to avoid a new cluster, and which device has the newest data.
 
     :param with_names: replaces the ids of members in a text by people's names
     """
-    logs = member_logs(status)
-    newest = {log.node_id for log in logs if log.newest}
+    newest = newest_members(status)
     if status.node_id in newest:
         advice = "No device that is here has a newer copy than this one."
     else:
@@ -60,12 +50,13 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
         wait = "Reload the page first: a newer version may be able to. Otherwise drop the change."
     else:
         why, wait = _why(status), _wait(status)
+    logs = {one: _facts(status, one) for one in _everyone(status)}
     rows = [
         h.li(
-            h.span(log.title.capitalize() or with_names(log.node_id), h.small(log.facts)),
-            log.newest and h.b("newest data", class_="best"),
+            h.span(title_of(status, one).capitalize() or with_names(one), h.small(facts)),
+            one in newest and h.b("newest data", class_="best"),
         )
-        for log in logs
+        for one, facts in logs.items()
     ]
     return (
         h.p(with_names(why), data_testid="new-cluster-why"),
@@ -76,19 +67,14 @@ def describe_offer(status: Status, with_names: Callable[[str], str]) -> h.Child:
     )
 
 
-def member_logs(status: Status) -> list[MemberLog]:
-    """The data of each connected node, and the members that are not connected."""
-    everyone = dict.fromkeys((status.node_id, *status.connected, *members_of(status)))
-    newest = max(_up_to_date(status, node_id) for node_id in everyone)
-    return [
-        MemberLog(
-            node_id,
-            title_of(status, node_id),
-            _facts(status, node_id),
-            _up_to_date(status, node_id) == newest,
-        )
-        for node_id in everyone
-    ]
+def newest_members(status: Status) -> set[str]:
+    """Return the nodes whose data is as new as that of any connected member."""
+    logs = {one: _up_to_date(status, one) for one in _everyone(status)}
+    return {one for one, log in logs.items() if log == max(logs.values())}
+
+
+def _everyone(status: Status) -> tuple[str, ...]:
+    return status.node_id, *status.connected, *members_of(status)
 
 
 def new_cluster_question(status: Status) -> Question:
