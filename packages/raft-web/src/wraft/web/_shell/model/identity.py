@@ -11,6 +11,7 @@ import secrets
 import unicodedata
 from binascii import crc32
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
@@ -118,11 +119,8 @@ def load_profile(area: Area) -> Profile:
     """Return this browser's profile, generating and saving one if necessary."""
     stored = area.getItem(_KEY)
     if isinstance(stored, str):
-        try:
+        with suppress(msgspec.DecodeError):
             profile = JsonDecoder(Profile).decode(stored)
-        except msgspec.DecodeError:
-            pass
-        else:
             if (name := clean_name(profile.name)) and profile.id:
                 return replace(profile, name=name, colour=profile.colour % len(COLOURS))
     profile = new_profile()
@@ -132,10 +130,8 @@ def load_profile(area: Area) -> Profile:
 
 def save_profile(area: Area, profile: Profile) -> None:
     """Remember a profile. If the browser refuses, it lasts until the page is closed."""
-    try:
+    with suppress(Exception):  # JsException exists only inside Pyodide.
         area.setItem(_KEY, msgspec.json.encode(profile).decode())
-    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide; the name is no loss
-        return
 
 
 # --- the people of one cluster --------------------------------------------------------------------

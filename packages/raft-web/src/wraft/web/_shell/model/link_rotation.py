@@ -308,10 +308,8 @@ class LinkRotation:
 
     def _related(self) -> list[ClusterStore]:
         """Return the predecessors that this browser has, newest first, and then the forks."""
-        others, ours = (
-            {_secret_of(one.key): one for one in self._store.others()},
-            self.notes.earlier,
-        )
+        others = {_secret_of(one.key): one for one in self._store.others()}
+        ours = self.notes.earlier
         related = [others.pop(secret) for secret in ours if secret in others]
         for other in others.values():
             theirs = other.load(LINK_NOTES, _Notes).earlier

@@ -261,7 +261,6 @@ class Presenter:
         is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
         notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
-        versions = self.copies.set_aside() if link.left_behind else []
         return Facts(
             status,
             noun,
@@ -371,10 +370,8 @@ class Presenter:
             await self.store.clear_member()
             return
         member, status = self.node.node_id, self.node.status()
-        storage, skip = (
-            self.store.open(member),
-            (status.state.stuck_entry,) if status.state.stuck_entry else (),
-        )
+        skip = (status.state.stuck_entry,) if status.state.stuck_entry else ()
+        storage = self.store.open(member)
         forced = await force_new_cluster(storage, member, others_are_lost=True, skip=skip)
         if new_link is not None:
             self.rotation.note(next_kind=new_link)

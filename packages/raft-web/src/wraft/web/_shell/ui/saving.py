@@ -49,10 +49,8 @@ class _Reach:
             {*status.voters},
             *([{*status.configuration.outgoing}] if status.configuration.outgoing else []),
         ]
-        voters, priorities = (
-            {*status.voters, *status.configuration.outgoing},
-            status.peers.voter_priorities,
-        )
+        voters = {*status.voters, *status.configuration.outgoing}
+        priorities = status.peers.voter_priorities
         servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
         behind = {*status.peers.lagging_members, *status.recovery.recovering_members}
         self.members = {*voters, *status.learners}

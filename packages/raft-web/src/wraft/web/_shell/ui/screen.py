@@ -396,11 +396,8 @@ RECOVERED_ALONE: Final = (
 
 def recovery_notes(before: Status | None, status: Status) -> Iterator[str]:
     """Yield what to say briefly when the status has changed."""
-    if before and (
-        who := _who(
-            status, {*before.recovery.recovering_members} - {*status.recovery.recovering_members}
-        )
-    ):
+    were_recovering = before.recovery.recovering_members if before else ()
+    if who := _who(status, {*were_recovering} - {*status.recovery.recovering_members}):
         yield f"{who} is up to date again."
     if status.recovery.recovered_alone and not (before and before.recovery.recovered_alone):
         yield RECOVERED_ALONE
