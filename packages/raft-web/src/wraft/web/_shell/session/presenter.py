@@ -261,6 +261,7 @@ class Presenter:
         is_gone = keeping is not None and keeping.is_gone(status, has_waited=has_waited)
         notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
+        versions = self.copies.set_aside() if link.left_behind else []
         return Facts(
             status,
             noun,
@@ -290,9 +291,7 @@ class Presenter:
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
-            has_old_version=bool(
-                link.left_behind and self.copies.missing and self.copies.set_aside()
-            ),
+            has_old_version=any(one.reason == "journal" for one in versions),
             offers_new_link=link.notes.offers,
             link_error=link.error,
             awaits_keepers=link.awaits_keepers,
