@@ -27,6 +27,7 @@ from wraft.core._state_machine import stored
 from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.sessions import SessionCommands
 from wraft.core._wire.messages import FAILED
+from wraft.core.errors import StateFailed
 from wraft.node import ALL_RIGHTS, Client, PermissionDenied, Rights
 from wraft.node._errors import ExitCode
 from wraft.node._member import requests as r
@@ -445,6 +446,25 @@ async def test_commands_that_omit_defaults_are_not_searched_for_unknown_fields(
         monkeypatch.setattr(stored, "_differences", search := Mock(return_value=()))
         assert await Attacker(node, Rights()).propose(["add", "a"]) == ["denied"]
         search.assert_not_called()
+
+
+async def test_a_token_cannot_ask_for_a_state_that_is_huge_as_json(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(r, "_MAX_STATE_JSON", 2**16)
+    async with member() as node:
+        reader, request = Attacker(node, Rights(read=("",))), m.encode(r.GetState(60))
+        assert isinstance(await reader.exchange(m.Call(1, request)), m.Answered)
+        await Attacker(node, ALL_RIGHTS, token="ann").propose(["put", "a", "\1" * 2**14])
+        assert (await reader.exchange(m.Call(2, request))).error == "NodeError"
+
+
+@pytest.mark.parametrize("prefix, may_read", [("public/", False), ("", True)])
+async def test_only_a_reader_of_the_state_learns_why_it_failed(prefix: str, may_read: bool) -> None:
+    async with member(Shop()) as node:
+        attacker = Attacker(node, Rights(read=(prefix,)), hello=m.Hello("x", "Shop"))
+        node.halt(StateFailed("invalid literal: 'hunter2'"))
+        assert ("hunter2" in await asyncio.wait_for(attacker.received.get(), 60)) == may_read
 
 
 class Order(msgspec.Struct, tag=True):

@@ -96,10 +96,9 @@ async def test_close_sends_what_waits_and_reports_nothing(
     assert client.reports == ["opened"]
 
 
-async def test_binary_frames_are_ignored(server: EchoServer, client: Client) -> None:
+async def test_a_binary_frame_ends_the_connection(server: EchoServer, client: Client) -> None:
     await server.connections[0].send(b"bytes")
-    await server.connections[0].send("text")
-    await client.wait_for("opened", "text")
+    await client.wait_for("opened", "closed")
     await client.close()
 
 

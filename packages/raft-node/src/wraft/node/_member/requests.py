@@ -10,6 +10,7 @@ import logging
 import os
 import time
 from collections.abc import Awaitable
+from contextlib import suppress
 from functools import reduce
 from operator import or_
 from pathlib import Path
@@ -203,13 +204,31 @@ class GetState(Request[bytes], frozen=True):
     def authorize(self, _member: AnyMember, guard: Guard) -> None:
         guard.check_whole_state()
 
-    async def run(self, member: AnyMember, _caller: Caller) -> bytes:
+    async def run(self, member: AnyMember, caller: Caller) -> bytes:
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
             await member.node.read(lambda _: None, timeout=self.timeout)
+        if caller.id and _is_too_large(member.node.state):
+            raise NodeError(
+                f"the state has over {_MAX_STATE_JSON >> 20} MiB as JSON, which is too much for a "
+                "token: run this on the member's machine, with --data"
+            )
         try:
             return member.node.admin.export_json()
         except StateFailed as error:
             raise NodeError(str(error)) from error
+
+
+_MAX_STATE_JSON: Final = 64 * 2**20
+"""Nothing interrupts encoding it, and a writer can make it 25 times as large as its quota."""
+
+
+def _is_too_large(state: object) -> bool:
+    for size in _MAX_STATE_JSON >> 6, _MAX_STATE_JSON:
+        with suppress(BufferError), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
+            with suppress(TypeError, ValueError, OverflowError, RecursionError):  # unstorable
+                msgspec.json.Encoder().encode_into(state, buffer)
+            return False
+    return True
 
 
 # --- diagnosis ------------------------------------------------------------------------------------

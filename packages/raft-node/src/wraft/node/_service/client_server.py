@@ -130,7 +130,7 @@ class ClientServer:
         if status.error is not None or status.state.error is not None:
             # Other members can serve the clients. Commands get the response of this one.
             for served in clients:
-                served.close(f"this member has stopped: {status.error or status.state.error}")
+                served.close_for(f"this member has stopped: {status.error or status.state.error}")
         elif status.node_id in status.comparison.corrupt_members:
             for served in clients:  # Their watches follow this state.
                 served.close("this member's state differs from the cluster's")
@@ -311,6 +311,12 @@ class ServedClient:
         self._connection.close(reason)
         self.on_closed()
 
+    def close_for(self, error: object) -> None:
+        """Close the connection. An error may quote the state, so only its readers get the text."""
+        may_read = "" in self.caller.rights.read or self.caller.rights.propose
+        is_secret = isinstance(error, str | Stopped | StateFailed) and not may_read
+        self.close("this member has stopped: see its log" if is_secret else str(error))
+
     def on_closed(self) -> None:
         self._server.served.discard(self)
         if self._port is not None:
@@ -334,7 +340,7 @@ class ServedClient:
                 f"this member cannot decode a message, which may be from another version: {error}"
             )
         except RaftError as error:
-            self.close(str(error))
+            self.close_for(error)
 
     def _handle(self, data: bytes) -> None:
         match decode_from_client(data):
@@ -425,7 +431,7 @@ class ServedClient:
         try:
             await self._send_answer(ask.number, await self._budget.run(answer(), self._turns))
         except (Stopped, StateFailed) as error:
-            self.close(str(error))  # Another member can answer.
+            self.close_for(error)  # Another member can answer.
         except (RaftError, ValueError) as error:  # ValueError: also an unknown query
             response = _error_response(ask.number, error)
         if response is not None:  # As in `_respond`.

@@ -106,6 +106,9 @@ class BrowserSocket:
     def _on_message(self, data: object) -> None:
         if isinstance(data, str):
             self._owner.on_received(data)
+        else:  # Ignoring it would exempt it from the owner's rate limit.
+            self.close()
+            self._owner.on_closed()
 
     def _on_close(self, _event: object) -> None:
         self._handlers.clear()

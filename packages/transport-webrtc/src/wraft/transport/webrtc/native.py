@@ -116,7 +116,9 @@ class NativeSocket:
         writer = asyncio.create_task(self._write(websocket))
         try:
             async for text in websocket:
-                if isinstance(text, str) and not self._is_closing:
+                if not isinstance(text, str):
+                    return  # Ignoring it would exempt it from the owner's rate limit.
+                if not self._is_closing:
                     self._owner.on_received(text)
         finally:
             writer.cancel()
