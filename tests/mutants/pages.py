@@ -154,7 +154,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "storage/sqlite/_storage.py",
         "self._error = storage_error(error, self._database.path)\n            self._call",
         "self._error = storage_error(error, self._database.path)\n"
-        "                    self._call_in_loop(self._finish, dones, None)\n"
+        "                    self._call_in_loop(call_each, dones, None)\n"
         "                    return job is not None\n            self._call",
     ),
     Mutant(
