@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 import time
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 import pytest
 from anyio.from_thread import start_blocking_portal
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.server import ServerConnection, serve
 
 from tests.unit.transport.keeper.test_floods import FLOODS, flooding
+from wraft.transport.webrtc._signalling.frames import MAX_FRAME_LENGTH
 
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
@@ -45,3 +50,26 @@ def test_changes_made_during_a_flood_are_applied_after_it(
             time.sleep(FLOOD_TIME / 2)  # This is the length of the attack, not a wait.
     for window in windows:
         window.expect_titles("milk", "tea")
+
+
+def test_a_page_disconnects_from_an_introducer_that_sends_an_oversized_frame(
+    windows: list[Window], site: Site
+) -> None:
+    """Python must never see it, because converting a huge one freezes the page."""
+    has_left = threading.Event()
+
+    def attack(connection: ServerConnection) -> None:
+        with suppress(ConnectionClosed):
+            connection.recv()
+            connection.send('{"type": "welcome", "members": []}')
+            connection.send("a" * (MAX_FRAME_LENGTH + 1))
+            for _ in connection:
+                connection.send('{"type": "pong"}')
+        has_left.set()
+
+    with serve(attack, "127.0.0.1", 0) as server:
+        threading.Thread(target=server.serve_forever).start()
+        site.settings(introducer=f"ws://127.0.0.1:{server.socket.getsockname()[1]}/v1")
+        windows[0].open("#new-devices")
+        windows[0].wait_for("running")
+        assert has_left.wait(60)

@@ -25,7 +25,7 @@ from wraft.transport.common.unstable.time_share import TimeShare
 from wraft.transport.tcp import ClientConnection
 from wraft.transport.tcp import _client_connection as client_connection
 from wraft.transport.tcp import _mesh as mesh
-from wraft.transport.tcp._control_frames import encode_hello
+from wraft.transport.tcp._control_frames import CONTROL, LENGTH, MAX_CONTROL, encode_hello
 from wraft.transport.tcp.unstable import TcpClient
 
 pytestmark = pytest.mark.real_clock
@@ -146,6 +146,19 @@ async def test_a_token_that_buffers_too_much_loses_its_fullest_connection(
                 link._connection.transmit(chunk)
         await eventually(lambda: served[0].is_closed, "the end of the fuller one")
         assert not served[1].is_closed
+
+
+async def test_an_unfinished_frame_counts_as_buffered(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(client_connection, "_MAX_BUFFERED", 10_000)
+    member, ends = await start(1), list[str]()
+    serve(member, Verdict.ACCEPTED, VERIFIER)
+    link = await TcpClient(TOKEN, member.address).connect(lambda _: None, ends.append)
+    tls = link._connection
+    tls._encrypt(memoryview(LENGTH.pack(CONTROL | MAX_CONTROL) + bytes(15_000)))
+    tls._transport.write(tls._outgoing.read())
+    assert "buffer too much" in (await eventually(lambda: ends))[0]
 
 
 async def test_a_token_that_has_taken_all_connections_makes_room_for_others(

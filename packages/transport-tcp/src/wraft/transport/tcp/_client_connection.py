@@ -75,7 +75,7 @@ class ClientConnection:
     @property
     def memory(self) -> int:
         """Bytes that are buffered in both directions."""
-        return self._protocol.memory
+        return self._protocol.memory + len(self._connection.unparsed)
 
     def close(self, reason: str) -> None:
         """End the connection, and tell the other end the reason. Idempotent."""

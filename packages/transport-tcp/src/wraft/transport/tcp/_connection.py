@@ -84,7 +84,8 @@ class TlsConnection(asyncio.Protocol):
         self._is_encrypted = False
         self._is_closed = False
         self._closing: asyncio.TimerHandle | None = None
-        self._rest = b""
+        self.unparsed = b""
+        """The start of a frame that has not arrived in full."""
         """The beginning of a frame that has not arrived completely."""
         self._transport: asyncio.Transport
 
@@ -262,8 +263,8 @@ class TlsConnection(asyncio.Protocol):
 
     def _split(self, data: bytes) -> None:
         """Pass on each complete frame, and keep the rest."""
-        if self._rest:
-            data = self._rest + data
+        if self.unparsed:
+            data = self.unparsed + data
         start, end = 0, len(data)
         while True:
             if not self.is_proved and not self._continue_handshake(_UNPROVED_OVERHEAD):
@@ -287,7 +288,7 @@ class TlsConnection(asyncio.Protocol):
                 self.receive(frame)
             if self._is_closed:
                 return
-        self._rest = data[start:]
+        self.unparsed = data[start:]
 
     # ------------------------------------------------------------------------------------------ end
 

@@ -8,6 +8,8 @@ from typing import Any
 from pyodide.code import run_js
 from pyodide.ffi import create_proxy
 
+from wraft.transport.webrtc._signalling.frames import MAX_FRAME_LENGTH
+
 Proxy = Any
 """A Python function that JavaScript can call until its `destroy` is called."""
 
@@ -40,9 +42,9 @@ def make_caller(argument: str) -> Callable[[Proxy], Any]:
 
 _call = make_caller("event")
 
-_call_with_data = make_caller("event.data")
+_call_with_data = make_caller(f"event.data.length <= {MAX_FRAME_LENGTH} ? event.data : null")
 """Passes only the data of a message. A proxy of the whole event would take twice as long as the
-rest of the call."""
+rest of the call. Converting a huge text would freeze the page."""
 
 
 class EventHandlers:
@@ -56,7 +58,7 @@ class EventHandlers:
         self._put(target, attribute, handler, _call)
 
     def on_message(self, target: object, handler: Callable[[Any], None]) -> None:
-        """Set `target.onmessage` to a handler that gets the data of each message."""
+        """Set `target.onmessage` to a handler that gets the text of each message, or null."""
         self._put(target, "onmessage", handler, _call_with_data)
 
     def on_frame(self, channel: object, handler: Callable[[int], None]) -> None:

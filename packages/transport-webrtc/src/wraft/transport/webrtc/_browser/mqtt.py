@@ -57,7 +57,7 @@ _open: Callable[..., Any] = run_js("""(mqtt, address, keepalive, maxBytes, topic
     client.on("close", () => reject(new Error("closed")));
   });
   // Pyodide does not know the class of the payload, which MQTT.js has derived from Uint8Array.
-  client.on("message", (name, data) => receive(name, new Uint8Array(data)));
+  client.on("message", (name, data) => data.length < 1e6 && receive(name, new Uint8Array(data)));
   client.on("close", () => receive());
   return {
     opened,
