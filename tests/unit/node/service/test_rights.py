@@ -459,6 +459,19 @@ async def test_a_token_cannot_ask_for_a_state_that_is_huge_as_json(
         assert (await reader.exchange(m.Call(2, request))).error == "NodeError"
 
 
+class Board(msgspec.Struct):
+    cells: dict[tuple[int, int], str] = msgspec.field(default_factory=lambda: {(0, 0): "x"})
+
+    def apply(self, command: str, context: Context) -> None: ...
+
+
+async def test_a_token_cannot_ask_for_a_state_whose_json_must_be_made_in_python() -> None:
+    async with member(Board()) as node:
+        request = m.Call(1, m.encode(r.GetState(60)))
+        assert (await Attacker(node, Rights(read=("",))).exchange(request)).error == "NodeError"
+        assert isinstance(await Attacker(node, ALL_RIGHTS, token="").exchange(request), m.Answered)
+
+
 @pytest.mark.parametrize("prefix, may_read", [("public/", False), ("", True)])
 async def test_only_a_reader_of_the_state_learns_why_it_failed(prefix: str, may_read: bool) -> None:
     async with member(Shop()) as node:

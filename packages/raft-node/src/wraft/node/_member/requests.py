@@ -207,10 +207,10 @@ class GetState(Request[bytes], frozen=True):
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
             await member.node.read(lambda _: None, timeout=self.timeout)
-        if caller.id and _is_too_large(member.node.state):
+        if caller.id and not _is_cheap_as_json(member.node.state):
             raise NodeError(
-                f"the state has over {_MAX_STATE_JSON >> 20} MiB as JSON, which is too much for a "
-                "token: run this on the member's machine, with --data"
+                f"a token gets only a state that is plain JSON of up to {_MAX_STATE_JSON >> 20} "
+                "MiB: use a @query, or run this on the member's machine with --data"
             )
         try:
             return member.node.admin.export_json()
@@ -222,13 +222,14 @@ _MAX_STATE_JSON: Final = 64 * 2**20
 """Nothing interrupts encoding it, and a writer can make it 25 times as large as its quota."""
 
 
-def _is_too_large(state: object) -> bool:
+def _is_cheap_as_json(state: object) -> bool:
+    """A state that msgspec cannot encode, as with tuples as keys, is converted in Python."""
+    errors = BufferError, TypeError, ValueError, OverflowError, RecursionError
     for size in _MAX_STATE_JSON >> 6, _MAX_STATE_JSON:
-        with suppress(BufferError), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
-            with suppress(TypeError, ValueError, OverflowError, RecursionError):  # unstorable
-                msgspec.json.Encoder().encode_into(state, buffer)
-            return False
-    return True
+        with suppress(*errors), memoryview(buffer := bytearray(size)):  # Now it cannot grow.
+            msgspec.json.Encoder().encode_into(state, buffer)
+            return True
+    return False
 
 
 # --- diagnosis ------------------------------------------------------------------------------------
