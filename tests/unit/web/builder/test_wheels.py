@@ -244,6 +244,24 @@ def test_what_git_ignores_in_a_linked_folder_is_left_out(
         assert [name for name in wheel.namelist() if "shared" in name] == ["tiny/shared/public.py"]
 
 
+@pytest.mark.parametrize("case", ["in a git hook", "src is a link"])
+def test_the_rules_of_the_repository_always_apply(
+    build: Build, make_app: MakeApp, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, case: str
+) -> None:
+    app = make_app(pyproject=ALONE)
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("local.py\n")
+    (app / ".gitignore").write_text("dist\n")
+    (app / "src/tiny/local.py").write_text("SECRET = 1")
+    if case == "in a git hook":
+        monkeypatch.setenv("GIT_DIR", str(tmp_path / ".git"))
+    else:
+        (app / "src").symlink_to((app / "src").rename(tmp_path / "sources"))
+    with zipfile.ZipFile(build.collect("tiny", tiny=app)[0]) as wheel:
+        assert "tiny/page.py" in wheel.namelist()
+        assert "tiny/local.py" not in wheel.namelist()
+
+
 def test_a_hidden_file_is_left_out_under_any_name(build: Build, make_app: MakeApp) -> None:
     renaming = '[tool.hatch.build.targets.wheel.force-include]\n"src/tiny/.conf" = "tiny/conf"\n'
     app = make_app(pyproject=ALONE + renaming)

@@ -215,7 +215,7 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
     source, paths = folder / "src", sources_of(folder)
     hidden = (one for one in paths if is_hidden(one.relative_to(source).as_posix()))
     private = _ignored_by_git(folder, "src").union(hidden)
-    for link in paths:
+    for link in source, *paths:
         if link.is_symlink() and link.is_dir():  # git does not look into it.
             private |= _ignored_by_git(link.resolve().parent, link.resolve().name)
     targets, top = set(map(os.path.realpath, private)), folder.resolve()
@@ -229,11 +229,17 @@ def private_in(folder: Path) -> Callable[[Path], bool]:
     return is_private
 
 
+_GIT_LOCATION = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE")
+
+
 def _ignored_by_git(folder: Path, child: str) -> set[Path]:
     """Return the files in a subfolder that git ignores."""
 
     def git(*arguments: str | Path) -> subprocess.CompletedProcess[bytes]:
-        done = subprocess.run(["git", *arguments], cwd=folder, capture_output=True, check=False)  # noqa: S603, S607
+        # In a hook, these variables would hide the rules of the parent folders.
+        env = {k: v for k, v in os.environ.items() if k not in _GIT_LOCATION}
+        command = ["git", *arguments]
+        done = subprocess.run(command, cwd=folder, env=env, capture_output=True, check=False)  # noqa: S603
         if done.returncode > 1:  # For example, the repository belongs to another user.
             raise BuildError(f"git cannot list the files to leave out: {os.fsdecode(done.stderr)}")
         return done
