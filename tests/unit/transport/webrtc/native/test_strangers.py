@@ -7,8 +7,10 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import ExitStack
 from random import Random
 from typing import Any, cast
+from unittest.mock import Mock
 
 import pytest
+from aioice import stun
 
 from tests.waiting import eventually
 from wraft.transport.webrtc._mesh.peers import Peering
@@ -157,6 +159,18 @@ async def test_a_stranger_cannot_spoil_a_handshake(ends: tuple[End, End], kind: 
     for end in ends:
         await end.attack([KINDS[kind](rng, []) for _ in range(150)])
     await connect(*ends)
+
+
+async def test_a_long_stun_message_is_never_parsed(
+    ends: tuple[End, End], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    one, two = ends
+    await connect(one, two)
+    monkeypatch.setattr(stun, "parse_message", parse := Mock(wraps=stun.parse_message))
+    pair = one.ice._nominated[1]
+    for address in pair.remote_addr, ("192.0.2.1", 9):
+        pair.protocol.datagram_received(b"\0\1" + bytes(65_000), address)
+    parse.assert_not_called()
 
 
 async def test_a_check_that_is_replayed_from_many_ports_takes_bounded_memory(

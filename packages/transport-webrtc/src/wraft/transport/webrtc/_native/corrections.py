@@ -148,6 +148,8 @@ class IceChecks:
         self._timer = self._loop.call_later(CHECK_INTERVAL, self._repeat)
 
 
+_MAX_DATAGRAM = 2048
+"""Peers send at most 1,500 bytes. aioice takes quadratic time for STUN with many fingerprints."""
 _LAST_DTLS = 63
 """The highest first byte of STUN and DTLS (RFC 7983). These connections carry no RTP."""
 _MAX_CANDIDATES = 256
@@ -174,6 +176,8 @@ class DatagramFilter:
 
     def _receive(self, receive: Callable[..., None], data: bytes, address: tuple[Any, ...]) -> None:
         ice, source = self._ice, address[:2]
+        if len(data) > _MAX_DATAGRAM:
+            return
         try:
             if data and data[0] <= _LAST_DTLS and (source in self._admitted or self._admit(source)):
                 receive(data, address)
