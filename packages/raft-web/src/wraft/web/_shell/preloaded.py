@@ -23,6 +23,7 @@ import wraft.storage.localstorage
 import wraft.transport.keeper
 import wraft.transport.webrtc._browser
 import wraft.transport.webrtc._transport
+import wraft.web._shell.hosts
 import wraft.web._shell.page.settings
 import wraft.web._shell.runtime.event_loop
 import wraft.web._shell.session.runner
