@@ -65,7 +65,8 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
                 if len(data) > MAX_NESTING:
                     self._require_shallow(data)
             commands = [*map(self._decode, items)]
-            if not (self._is_strict or _encode(commands).endswith(b"".join(items))):
+            header = 1 if len(commands) < 16 else 3 if len(commands) < 2**16 else 5  # of an array
+            if not (self._is_strict or _encode(commands)[header:] == b"".join(items)):
                 for command, data in zip(commands, items, strict=True):
                     if _encode(command) != data:
                         self.check(Raw(data), self._classes.get(type(command)))
