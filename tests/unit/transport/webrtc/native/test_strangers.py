@@ -10,7 +10,7 @@ from typing import Any, cast
 from unittest.mock import Mock
 
 import pytest
-from aioice import stun
+from aioice import ice, stun
 
 from tests.waiting import eventually
 from wraft.transport.webrtc._mesh.peers import Peering
@@ -170,7 +170,28 @@ async def test_a_long_stun_message_is_never_parsed(
     pair = one.ice._nominated[1]
     for address in pair.remote_addr, ("192.0.2.1", 9):
         pair.protocol.datagram_received(b"\0\1" + bytes(65_000), address)
-    parse.assert_not_called()
+    assert parse.call_count == 0
+
+
+async def test_a_stun_server_cannot_send_a_long_message_while_candidates_are_gathered(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    parse = Mock(wraps=stun.parse_message)
+
+    async def query(protocol: Any, _server: object) -> None:
+        with monkeypatch.context() as patch:
+            patch.setattr(stun, "parse_message", parse)
+            for size in 65_000, 20:
+                protocol.datagram_received(bytes(size), ("192.0.2.1", 3478))
+        raise OSError
+
+    monkeypatch.setattr(ice, "server_reflexive_candidate", query)
+    end = End()
+    end.ice.stun_server = "192.0.2.1", 3478
+    end.connection.make_offer()
+    await eventually(lambda: end.sdp)
+    await end.close()
+    assert {len(call.args[0]) for call in parse.call_args_list} == {20}
 
 
 async def test_a_check_that_is_replayed_from_many_ports_takes_bounded_memory(

@@ -18,6 +18,7 @@ from wraft.transport.webrtc._native.corrections import (
     CorrectedAssociation,
     DatagramFilter,
     IceChecks,
+    SizeLimit,
     close_connection,
     enlarge_buffers,
 )
@@ -54,6 +55,7 @@ class NativeConnection:
         self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
         self._channel.bufferedAmountLowThreshold = LOW_THRESHOLD
         self._association = CorrectedAssociation.install(self._connection)
+        SizeLimit.install(self._association)
         self._checks = IceChecks.of(self._association)
         self._connection.on("connectionstatechange", self._on_state)
         self._connection.on("datachannel", lambda _: self._on_message(_INVALID_FRAME))

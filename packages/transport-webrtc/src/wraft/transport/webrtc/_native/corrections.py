@@ -7,10 +7,10 @@ the process are not affected.
 import asyncio
 import socket
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import Any, Self
 
 from aioice import stun
 from aiortc import RTCDataChannel, RTCPeerConnection
@@ -156,6 +156,27 @@ _MAX_CANDIDATES = 256
 """Anyone who has seen a check can replay it from many ports, and aioice keeps a pair for each."""
 
 
+class SizeLimit(list[Any]):
+    """aioice's list of sockets. Each one that is added drops oversized datagrams from then on.
+
+    That is before it contacts a STUN server, which learns its port.
+    """
+
+    @classmethod
+    def install(cls, association: RTCSctpTransport) -> None:
+        association.transport.transport._connection._protocols = cls()
+
+    def append(self, protocol: Any) -> None:
+        receive = protocol.datagram_received
+        protocol.datagram_received = lambda data, at: len(data) > _MAX_DATAGRAM or receive(data, at)
+        super().append(protocol)
+
+    def __iadd__(self, protocols: Iterable[Any]) -> Self:  # type: ignore[misc]  # as in `list`
+        for protocol in protocols:
+            self.append(protocol)
+        return self
+
+
 class DatagramFilter:
     """Admits only STUN and DTLS from the peer's addresses, and only valid STUN from others.
 
@@ -175,9 +196,9 @@ class DatagramFilter:
             self._ice._queue.get_nowait()
 
     def _receive(self, receive: Callable[..., None], data: bytes, address: tuple[Any, ...]) -> None:
-        ice, source = self._ice, address[:2]
-        if len(data) > _MAX_DATAGRAM:
+        if len(data) > _MAX_DATAGRAM:  # This runs before `SizeLimit`.
             return
+        ice, source = self._ice, address[:2]
         try:
             if data and data[0] <= _LAST_DTLS and (source in self._admitted or self._admit(source)):
                 receive(data, address)
