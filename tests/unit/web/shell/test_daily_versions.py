@@ -11,6 +11,7 @@ from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.waiting import eventually
 from wraft.storage.localstorage import QUOTA, usage
 from wraft.storage.localstorage.unstable import keys_under
+from wraft.transport.common import new_key
 from wraft.web._shell.model import daily_versions
 from wraft.web._shell.page.urls import parse_fragment
 from wraft.web._shell.storage.cluster_store import DAILY_VERSIONS, delete_cluster
@@ -140,6 +141,20 @@ async def test_a_visit_to_a_strangers_list_evicts_no_version_of_mine(
     skip(DAY)
     assert totals(me) == []
     assert set(mine) <= me.area.items.keys()
+
+
+async def test_a_large_version_of_one_list_evicts_none_of_a_smaller_list(
+    devices: Devices, skip: Skip
+) -> None:
+    me = await devices.add(bootstrap=True)
+    me.store.note_use()
+    await count_for_days(me, skip, 2)
+    before, shared = totals(me), me.store.with_key(new_key())
+    shared.note_use()
+    newest = f"{shared.item_key(DAILY_VERSIONS)}1900000000"
+    me.area.setItem(newest, "x" * (daily_versions.MAX_DAILY_UNITS - len(newest)))
+    me.session.copies.daily.trim()
+    assert totals(me) == before
 
 
 async def test_deleting_the_data_deletes_its_versions_and_what_was_submitted_early(

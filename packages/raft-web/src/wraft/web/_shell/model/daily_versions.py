@@ -2,6 +2,7 @@
 
 import time
 import zlib
+from collections import Counter
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from datetime import date
@@ -81,6 +82,7 @@ class DailyVersions:
         """Remove the versions of all clusters that have expired, and the oldest that do not fit.
 
         Clusters that the user has only visited yield first, as any site can redirect to its own.
+        The others get equal shares, so that a member of one cannot evict the versions of another.
         """
         area, prefix = self._area, DAILY_VERSIONS.partition("{")[0]
         if not (items := keys_under(area, prefix)):
@@ -92,8 +94,12 @@ class DailyVersions:
             for name, bookmark in bookmarks_of(area, app).items()
             if bookmark.used or bookmark.is_chosen or bookmark.moved_to
         )
-        for item in sorted(items, key=lambda one: (not one.startswith(used), -saved_at(one))):
-            size = len(item) + len(str(area.getItem(item)))
+        totals, ranked = Counter[str](), []
+        for item in sorted(items, key=saved_at, reverse=True):
+            size, cluster = len(item) + len(str(area.getItem(item))), item.rpartition("/")[0]
+            totals[cluster] += size
+            ranked.append((not item.startswith(used), totals[cluster], item, size))
+        for *_, item, size in sorted(ranked):
             if size <= space and time.time() - saved_at(item) <= MAX_DAYS * 24 * 3600:
                 space -= size
             else:
