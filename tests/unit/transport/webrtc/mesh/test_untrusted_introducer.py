@@ -221,7 +221,7 @@ def test_nothing_that_an_introducer_has_named_outlasts_it() -> None:
             hostile.room[text] = socket
             socket.deliver(welcome, 0)
 
-    hostile.receive = receive  # type: ignore[method-assign]
+    hostile.receive = receive  # type: ignore[method-assign]  # only this introducer lies
     members = [SimulatedMember(network, name).start() for name in (ONE, TWO)]
     network.clock.run_for(1)
     hostile.kill()

@@ -27,6 +27,7 @@ T = TypeVar("T")
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_builtins: Final = MsgpackDecoder(Any).decode
 
+# These get only parts of a command whose depth ``decode_all`` has already checked.
 _decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 _decode_items: Final = msgspec.msgpack.Decoder(dict[Any, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 

@@ -239,7 +239,7 @@ def _ignored_by_git(folder: Path, child: str) -> set[Path]:
         # In a hook, these variables would hide the rules of the parent folders.
         env = {k: v for k, v in os.environ.items() if k not in _GIT_LOCATION}
         command = ["git", *arguments]
-        done = subprocess.run(command, cwd=folder, env=env, capture_output=True, check=False)  # noqa: S603
+        done = subprocess.run(command, cwd=folder, env=env, capture_output=True, check=False)  # noqa: S603 - no shell
         if done.returncode > 1:  # For example, the repository belongs to another user.
             raise BuildError(f"git cannot list the files to leave out: {os.fsdecode(done.stderr)}")
         return done
