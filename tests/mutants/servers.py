@@ -496,6 +496,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "session.last_command",
     ),
     Mutant(
+        "a restarted session accepts its old commands again",
+        "test_a_command_whose_outcome_was_evicted_is_not_applied_again",
+        "core/_state_machine/sessions.py",
+        "{}, session.last_command",
+        "{}, session.horizon",
+    ),
+    Mutant(
         "only the first two operations of a transaction are checked",
         "test_a_token_writes_only_within_its_prefixes",
         "coordination/unstable.py",

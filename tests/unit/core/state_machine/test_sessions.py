@@ -5,6 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.core._state_machine.sessions import (
+    MAX_OUTCOMES,
     SESSION_OVERHEAD,
     Outcome,
     SessionCommands,
@@ -235,3 +236,41 @@ def test_a_command_stays_expired_when_an_older_session_of_another_group_expires(
     for name in ["b/1", "b/2", "c/1", "member", *(f"a/{number}" for number in range(50)), "new"]:
         apply(sessions, batch(0, client=name, proposed_at=sessions.command_count))
     assert statuses(sessions, batch(0, client="a/0", proposed_at=4)) == [EXPIRED]
+
+
+# --- unacknowledged outcomes --------------------------------------------------------------------
+
+
+def flood(sessions: Sessions, clients: int) -> list[SessionCommands]:
+    """Apply and return 300,000 commands whose outcomes are never acknowledged."""
+    log = []
+    for number in range(100):
+        client, count = f"token/{number % clients}", sessions.command_count
+        log.append(batch(count, 3000, client=client, proposed_at=count))
+        apply(sessions, log[-1], "a result")
+    assert sessions.command_count >= 300_000
+    return log
+
+
+@pytest.mark.parametrize("clients", [1, 100])
+def test_unacknowledged_outcomes_do_not_accumulate(clients: int) -> None:
+    sessions = Sessions()
+    flood(sessions, clients)
+    stored = [one for session in sessions.clients.values() for one in session.outcomes.values()]
+    assert len(stored) <= MAX_OUTCOMES
+    assert sessions.result_bytes == sum(len(outcome.data) for outcome in stored)
+
+
+def test_a_command_whose_outcome_was_evicted_is_not_applied_again() -> None:
+    sessions = Sessions()
+    log = flood(sessions, clients=1)
+    assert {*statuses(sessions, log[0])} == {EXPIRED}
+    assert all(None not in statuses(sessions, item) for item in log)
+
+
+def test_unacknowledged_outcomes_do_not_expire_a_small_session() -> None:
+    sessions = Sessions()
+    apply(sessions, batch(1))
+    flood(sessions, clients=100)
+    assert sessions.find_outcomes(batch(1))[1].data.startswith(b"applied")
+    assert statuses(sessions, batch(2)) == statuses(sessions, batch(1, client="new")) == [None]

@@ -39,6 +39,9 @@ MAX_CLIENTS: Final = 256
 MAX_STORED_BYTES: Final = 256 * 1024
 """The maximum total size of stored results. The latest is stored whatever its size."""
 
+MAX_OUTCOMES: Final = 65536
+"""The maximum number of outcomes in all sessions, enforced whenever results are dropped."""
+
 SESSION_OVERHEAD: Final = 75
 """The bytes that an entry needs besides the command and sender, for client ids of up to 32
 chars."""
@@ -192,6 +195,7 @@ class Sessions(Struct):
         self.result_bytes = size
         if size > MAX_STORED_BYTES:
             self._drop_results(session)
+            self._restart_large_sessions()
 
     def _drop_results(self, newest: ClientSession) -> None:
         """Drop the oldest results, but remember whether their commands succeeded.
@@ -209,6 +213,21 @@ class Sessions(Struct):
                     failed = outcome.status == FAILED and not outcome.data.startswith(b"applied")
                     session.outcomes[sequence] = _DROPPED_FAILURE if failed else _DROPPED_RESULT
                     self.result_bytes -= len(outcome.data)
+
+    def _restart_large_sessions(self) -> None:
+        """Enforce ``MAX_OUTCOMES`` on the sessions with more than an equal share, oldest first.
+
+        Otherwise a client that never acknowledges its outcomes would slow down all later commands.
+        To its client, a restarted session looks like one that has expired.
+        """
+        excess = sum(len(session.outcomes) for session in self.clients.values()) - MAX_OUTCOMES
+        for session in sorted(self.clients.values(), key=lambda session: session.last_command):
+            if excess <= 0:
+                return
+            if len(session.outcomes) > MAX_OUTCOMES // self.max_clients:
+                excess -= len(session.outcomes)
+                self.result_bytes -= sum(len(outcome.data) for outcome in session.outcomes.values())
+                session.outcomes, session.horizon = {}, session.last_command
 
     def _expire_oldest(self, newest: str) -> None:
         """Evict a session. A group that holds more than half of them loses one of its own."""
