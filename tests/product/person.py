@@ -496,11 +496,6 @@ class Person:
         if page.text_of("question-title").startswith("Replace the copy"):
             await self.press("confirm")
         page = await self.app()
-        if "first" in page.text_of("left-behind") and page.text_of("saving").startswith("Saved"):
-            await self.press("add-old-version")
-            if (await self.look()).find("confirm"):
-                await self.press("confirm")
-            page = await self.app()
         offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
         for name in *offers, "use-update":
             if page.find(name):

@@ -120,14 +120,9 @@ class Browser:
             "/",
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
-            evict=self._evict,
+            evict=ClusterStore.lock,
             platform=NativePlatform(),
         )
-
-    async def _evict(self, store: ClusterStore) -> None:
-        """No other tab yields."""
-        async with store.lock():
-            pass
 
     def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
         kind = PartTransport if self.settings.keepers else Transport

@@ -169,7 +169,9 @@ async def test_changes_wait_while_another_tab_shows_the_old_link(
     make_link(ann)
     await devices.restarts(ann)
     await devices.open(bob, ann.key)
-    await bob.until(lambda: bob.page.is_shown("left-behind"))
+    await bob.shows("old-version", "kept its earlier version")
+    bob.page.click("delete-old-version", "confirm")
+    await bob.until(lambda: bob.page.is_shown("add-left-behind"))
     with monkeypatch.context() as patch:
         patch.setattr(localstorage, "lock_member", in_another_tab)
         bob.page.click("add-left-behind")

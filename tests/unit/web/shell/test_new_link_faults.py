@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import nullcontext
 from typing import Any
 from unittest.mock import patch
 
@@ -357,11 +359,35 @@ async def test_a_copy_that_could_not_be_taken_from_the_old_link_is_offered_at_th
     assert offered(bob) == 7
 
 
+@pytest.mark.parametrize("has_old_tab", [False, True])
+async def test_pending_changes_wait_for_the_old_version_that_they_may_build_on(
+    devices: Devices, *, has_old_tab: bool
+) -> None:
+    bob, key = await miss_the_new_link(devices)
+    bob.area.setItem(submitted := f"raft-web-submitted/counter/{devices.key}/1", "{}")
+    async with bob.store.lock() if has_old_tab else nullcontext():
+        await devices.open(bob, key)
+        await bob.shows("left-behind", "under another link")
+        await asyncio.sleep(10)
+    if has_old_tab:
+        await bob.click("add-left-behind")
+    await bob.shows("left-behind", "first add what is missing")
+    assert not bob.page.is_shown("add-left-behind")
+    assert submitted in bob.area.items
+
+    delete(bob)
+    await bob.click("add-left-behind")
+    await devices.restarts(bob)
+    assert submitted not in bob.area.items
+
+
 async def test_submitted_text_stays_under_the_old_link_until_it_fits(devices: Devices) -> None:
     bob, key = await miss_the_new_link(devices)
     old, new = (f"raft-web-submitted/counter/{one}/1" for one in (devices.key, key))
     bob.area.setItem(old, text := '{"title": "milk"}')
     await devices.open(bob, key)
+    await bob.shows("old-version", "kept its earlier version")
+    delete(bob)
     for is_full, expected in (True, [text, None]), (False, [None, text]):
         with no_space(bob, new.__eq__ if is_full else lambda _: False):
             await bob.click("add-left-behind")

@@ -254,9 +254,14 @@ class OtherTabs:
         self._listeners.clear()
 
 
-async def _evict(store: ClusterStore) -> None:
+@asynccontextmanager
+async def _evict(store: ClusterStore) -> AsyncIterator[None]:
     with closing(OtherTabs(store, lambda: None)) as tabs:
-        (await tabs.take_over()).release()
+        lock = await tabs.take_over()
+    try:
+        yield
+    finally:
+        lock.release()
 
 
 @asynccontextmanager

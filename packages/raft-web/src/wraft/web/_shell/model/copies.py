@@ -169,6 +169,7 @@ class Copies:
             reason = "forked" if is_fork else "journal"
             fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
         self._compared_at = 0
+        self._changed()
         return fits
 
     def keep_corrupt(self, contents: Contents) -> None:

@@ -25,6 +25,7 @@ import re
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from contextlib import suppress
+from itertools import filterfalse
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from msgspec import Struct, json
@@ -35,7 +36,12 @@ from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
-from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
+from wraft.web._shell.storage.cluster_store import (
+    LINK_NOTES,
+    ClusterStore,
+    Evict,
+    PendingChangeStore,
+)
 from wraft.web._shell.storage.people import people_in
 
 if TYPE_CHECKING:
@@ -319,15 +325,20 @@ class LinkRotation:
 
     async def _adopt_all(self, related: list[ClusterStore]) -> None:
         """After a failure, the old link still has its data, and the next start tries again."""
-        own, earlier = _secret_of(self._store.key), self.notes.earlier
-        for old in related:
-            if (notes := old.load(LINK_NOTES, _Notes)).adopted_by & {own, *earlier}:
-                continue
+        for old in filterfalse(self._has_adopted, related):
             with suppress(RaftError):
                 async with old.lock():
-                    if await self._copies.adopt(old, earlier.get(_secret_of(old.key))):
-                        notes.adopted_by.add(own)
-                        old.save(LINK_NOTES, notes)
+                    await self._adopt(old)
+
+    def _has_adopted(self, old: ClusterStore) -> bool:
+        ours = {_secret_of(self._store.key), *self.notes.earlier}
+        return bool(old.load(LINK_NOTES, _Notes).adopted_by & ours)
+
+    async def _adopt(self, old: ClusterStore) -> None:
+        if await self._copies.adopt(old, self.notes.earlier.get(_secret_of(old.key))):
+            notes = old.load(LINK_NOTES, _Notes)
+            notes.adopted_by.add(_secret_of(self._store.key))
+            old.save(LINK_NOTES, notes)
 
     async def _move(self) -> None:
         new = self._store.with_key(self.notes.next_key)
@@ -369,13 +380,17 @@ class LinkRotation:
             with suppress(RaftError):  # Try step 4 before the page says "Only on our devices".
                 await self._keepers.close_room(_CLOSE_TIMEOUT)
 
-    async def add_left_behind(self, evict: Callable[[ClusterStore], Awaitable[None]]) -> None:
-        """Take over the pending changes of `left_behind`.
-
-        :param evict: stops a cluster's member in another tab, or raises `StorageInUse`
-        """
+    async def adopt_left_behind(self, evict: Evict) -> None:
+        """Offer the old versions of `left_behind`, which another tab may have locked so far."""
         for old in self.left_behind:
-            await evict(old)
+            async with evict(old):
+                with suppress(RaftError):
+                    await old.recover()
+                    if not self._has_adopted(old):
+                        await self._adopt(old)
+
+    def add_left_behind(self) -> None:
+        """Take over the pending changes of `left_behind`. Call `adopt_left_behind` first."""
         self._restart(self._take_left_behind)
 
     async def _take_left_behind(self) -> None:

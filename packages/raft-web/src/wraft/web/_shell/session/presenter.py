@@ -16,7 +16,7 @@ from wraft.web import html as h
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
 from wraft.web._shell.model.keeping import Keeping
 from wraft.web._shell.model.link_rotation import LinkRotation
-from wraft.web._shell.storage.cluster_store import MAX_TITLE, ClusterStore, has_data
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
 from wraft.web._shell.ui.invite import Invitation
@@ -54,7 +54,7 @@ class Presenter:
         *,
         copies: Copies,
         copy_dialogs: CopyDialogs,
-        evict: Callable[[ClusterStore], Awaitable[None]],
+        evict: Evict,
         restart: Callable[[Callable[[], Awaitable[None]]], None],
         platform: Platform | None,
     ) -> None:
@@ -346,9 +346,13 @@ class Presenter:
 
     async def _add_left_behind(self) -> None:
         try:
-            await self.rotation.add_left_behind(self._evict)
+            await self.rotation.adopt_left_behind(self._evict)
         except StorageInUse:
             self.document.messages.show("Close the tab that shows the old link, then try again.")
+            return
+        self.poll()  # It retires the versions that have nothing to add, and updates the banner.
+        if not self._facts().has_old_version:
+            self.rotation.add_left_behind()
 
     def _ask_to_accept_replay(self) -> None:
         lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)

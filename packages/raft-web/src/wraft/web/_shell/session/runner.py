@@ -18,7 +18,7 @@ from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.network import Network
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.room import MemberRoom
-from wraft.web._shell.storage.cluster_store import PendingChangeStore
+from wraft.web._shell.storage.cluster_store import Evict, PendingChangeStore
 from wraft.web._shell.ui.copies import CopyDialogs
 from wraft.web._shell.ui.errors import NO_SPACE
 from wraft.web.internals import Internals
@@ -45,7 +45,6 @@ class MemberRunner:
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
-    :param evict: stops the member of a cluster in another tab
     :param platform: derives the view-only link; without it there is none
     """
 
@@ -58,7 +57,7 @@ class MemberRunner:
         *,
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
-        evict: Callable[[ClusterStore], Awaitable[None]],
+        evict: Evict,
         platform: Platform | None = None,
     ) -> None:
         self.route = route

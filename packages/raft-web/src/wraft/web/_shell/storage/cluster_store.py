@@ -16,7 +16,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
@@ -321,6 +321,10 @@ class ClusterStore:
             used=max(old.used, known.used), title=known.title, is_chosen=known.is_chosen
         )
         self._write_bookmark(Bookmark(self.key, 0, old.title, new.key, hide))
+
+
+Evict = Callable[[ClusterStore], AbstractAsyncContextManager[None]]
+"""Stops a cluster's member in another tab and holds its lock, or raises `StorageInUse`."""
 
 
 class PendingChangeStore:

@@ -239,12 +239,18 @@ def _paused(facts: Facts) -> Banner:
 def _reminders(facts: Facts) -> Iterator[Banner]:
     """Yield what can wait."""
     is_usable = facts.status.error is None and not facts.replacement
-    if is_usable and facts.has_left_behind:
+    if is_usable and facts.has_left_behind and facts.has_old_version:
+        # A change to an item that only the old version has would silently do nothing.
+        text = (
+            "This device also has changes that it made under another link. To add them, first add "
+            "what is missing from its earlier version, or delete that version."
+        )
+        yield Banner("left-behind", text)
+    elif is_usable and facts.has_left_behind:
         text = (
             "This device has changes that it made under another link. If you add them, everybody "
             "who has this link will see them."
         )
-        text += " Add what is missing first, as they may build on it." * facts.has_old_version
         yield Banner("left-behind", text, {"add-left-behind": "Add them"})
     if is_usable and facts.awaits_keepers:
         text = "The server has not followed the new link yet. Keep this page open."
