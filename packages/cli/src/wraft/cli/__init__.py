@@ -34,9 +34,9 @@ class Lazy(click.Command):
             raise click.UsageError(f"`wraft {info_name}` does not run on Windows: use Linux or WSL")
         package = self.reference.partition(".")[0]
         if find_spec(f"wraft.{package}") is None:
-            raise click.UsageError(
-                f"`wraft {info_name}` needs the package wraft-{package}, which is not installed"
-            )
+            suffix = "" if package == "node" else f"[{package}]"
+            advice = f"install wraft{suffix}, see docs/how_to/install.md"
+            raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
         command = self.load()
         if not gc.isenabled():  # See `main`.
             gc.freeze()
