@@ -11,6 +11,8 @@ INJECT = """(foreign) => new Promise((resolve) => {
     addEventListener("securitypolicyviolation", ({ effectiveDirective }) => {
         if (refused.add(effectiveDirective).size === 3) resolve([...refused].sort());
     });
+    // A request that the policy allows can still fail, in which case no event reports it.
+    setTimeout(() => resolve([...refused].sort()), 30_000);
     window.ran = () => resolve("an injected script ran");
     document.body.insertAdjacentHTML("beforeend", `
         <img src="data:," onerror="ran()">
