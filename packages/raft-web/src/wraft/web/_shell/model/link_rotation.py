@@ -36,12 +36,7 @@ from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
-from wraft.web._shell.storage.cluster_store import (
-    LINK_NOTES,
-    ClusterStore,
-    Evict,
-    PendingChangeStore,
-)
+from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
 from wraft.web._shell.storage.people import people_in
 
 if TYPE_CHECKING:
@@ -51,6 +46,7 @@ if TYPE_CHECKING:
     from wraft.web._shell.model.copies import Copies
     from wraft.web._shell.model.identity import Identity
     from wraft.web._shell.model.scheduler import Scheduler
+    from wraft.web._shell.storage.cluster_store import Evict
 
 Replacement = Literal["moved", "moving", "closed"]
 """This device has the new link, is making it, or lacks it."""
