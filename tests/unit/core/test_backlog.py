@@ -1,4 +1,4 @@
-"""Refusals are cheap, and a backlog of slow commands causes no election."""
+"""Refusals are cheap, and neither slow commands nor slow snapshots cause an election."""
 
 import time
 from itertools import pairwise
@@ -12,6 +12,7 @@ from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core import Context, Refused, Role, command
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries, Forward, ForwardedProposal
 from wraft.core.errors import NondeterminismError
 from wraft.testing import Replica
@@ -94,3 +95,23 @@ def test_a_member_stays_in_touch_during_a_backlog_of_ten_seconds(
     assert max(later - earlier for earlier, later in pairwise([*sent_at, rig.now])) < 0.15
     rig.wait(0.5)
     assert (rig.raft.role, rig.raft.leader) == (role, leader)
+
+
+@pytest.mark.parametrize("part", ["snapshot", "checkpoint"])
+def test_a_leader_does_not_blame_its_followers_for_its_own_slow_snapshot(
+    part: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    rig = Rig("abc").lead()
+    owner = StateMachine if part == "snapshot" else Rig
+    work = getattr(owner, part)
+
+    def work_slowly(*arguments: object) -> object:
+        rig.now += 1.2 * rig.config.election_timeout
+        return work(*arguments)
+
+    monkeypatch.setattr(owner, part, work_slowly)
+    rig.driver.request_snapshot()
+    rig.wait(0.5)
+    assert (len(rig.checkpoints), rig.raft.leader) == (1, "a")
+    rig.wait(rig.config.election_timeout)
+    assert rig.raft.role is not Role.LEADER, "it must still notice that nobody replies"

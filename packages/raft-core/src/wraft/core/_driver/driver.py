@@ -723,6 +723,8 @@ class Driver:
                 self._carry_out(out)
             else:
                 self._carry_out_changes(out)
+                if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
+                    self._keep_alive()
 
     def _carry_out_changes(self, out: Output) -> None:
         """Execute the output of a step in which anything may have changed."""
@@ -899,6 +901,7 @@ class Driver:
             return  # The journal has this snapshot, or the storage is writing it.
         started, is_slow = self.clock(), self._compaction.is_slow
         data = self._compaction.take_snapshot(self.machine)
+        self._keep_alive()
         if (seconds := self.clock() - started) > self._config.election_timeout / 2:
             _log.warning(
                 "member %s was blocked for %.1f s while taking a snapshot, which can cause "
