@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,18 +16,9 @@ from wraft.core.errors import QuotaExceeded
 from wraft.node import Client
 
 
-class Servers(Cluster):
-    """Members with the default election timeout, times the processes that wait for each core."""
-
-    @property
-    def options(self) -> tuple[str | Path, ...]:
-        crowding = os.getloadavg()[0] / (os.cpu_count() or 1)
-        return (*super().options, "--election-timeout", f"{min(max(1, crowding), 10):.1f}")
-
-
 @pytest.fixture
 def servers(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Servers(tmp_path, "")
+    cluster = Cluster(tmp_path, "")
     yield cluster
     cluster.kill()
 
@@ -57,6 +47,7 @@ def test_the_commands_warn_refuse_and_make_room(servers: Cluster) -> None:
 
 @pytest.mark.nightly
 async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> None:
+    """With the default quota and election timeout. `make nightly` runs this test alone."""
     await asyncio.to_thread(servers.start_three)
     leader = await asyncio.to_thread(servers.leader)
     term = leader.status["term"]
