@@ -28,3 +28,12 @@ def test_all_members_give_a_command_the_same_context_and_run_each_timer_once() -
     config = replace(profile.config, trailing_entries=0)
     profile = replace(profile, config=config, snapshot_every=0.1)
     assert sum(simulate(seed, profile=profile).counts["state timers"] for seed in SEEDS)
+
+
+def test_no_invariant_breaks_if_sessions_exceed_the_limit_on_outcomes(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("wraft.core._state_machine.sessions.MAX_OUTCOMES", 2)
+    # Only that limit expires sessions here. A lossy queue needs its session: see ``QueueStorage``.
+    profile = replace(PROFILES["queues"], few_sessions=0, lossy_queues=False)
+    assert sum(simulate(seed, profile=profile).counts["queued command expired"] for seed in SEEDS)

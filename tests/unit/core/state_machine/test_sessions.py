@@ -274,3 +274,14 @@ def test_unacknowledged_outcomes_do_not_expire_a_small_session() -> None:
     flood(sessions, clients=100)
     assert sessions.find_outcomes(batch(1))[1].data.startswith(b"applied")
     assert statuses(sessions, batch(2)) == statuses(sessions, batch(1, client="new")) == [None]
+
+
+def test_which_commands_expire_does_not_depend_on_the_size_of_results() -> None:
+    """The same result can be longer on another member, for example Python's error messages."""
+    tables = {"": Sessions(), "a longer result": Sessions()}
+    for text, sessions in tables.items():
+        for number in range(30):
+            apply(sessions, batch(1, 3000, client=f"c{number}"), text)
+    for sessions in tables.values():
+        found = [statuses(sessions, batch(3001, client=f"c{number}")) for number in range(30)]
+        assert found == [[EXPIRED]] * 9 + [[None]] * 21

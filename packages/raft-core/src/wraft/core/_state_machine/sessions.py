@@ -40,7 +40,7 @@ MAX_STORED_BYTES: Final = 256 * 1024
 """The maximum total size of stored results. The latest is stored whatever its size."""
 
 MAX_OUTCOMES: Final = 65536
-"""The maximum number of outcomes in all sessions, enforced whenever results are dropped."""
+"""The number of outcomes beyond which sessions with more than an equal share are restarted."""
 
 SESSION_OVERHEAD: Final = 75
 """The bytes that an entry needs besides the command and sender, for client ids of up to 32
@@ -195,6 +195,7 @@ class Sessions(Struct):
         self.result_bytes = size
         if size > MAX_STORED_BYTES:
             self._drop_results(session)
+        if len(stored) > MAX_OUTCOMES // self.max_clients:  # Not by size, which members differ on.
             self._restart_large_sessions()
 
     def _drop_results(self, newest: ClientSession) -> None:
