@@ -1,4 +1,4 @@
-"""Refusals are cheap, and neither slow commands nor slow snapshots cause an election."""
+"""Refusals are cheap, a backlog causes no election, and a slow snapshot makes no leader resign."""
 
 import time
 from itertools import pairwise

@@ -1,4 +1,4 @@
-"""Keeps the leadership intact while members apply a backlog of commands or take a snapshot.
+"""Keeps the leadership intact while members apply a backlog of commands.
 
 Applying blocks the event loop, so a busy member takes no steps and receives nothing. Between two
 commands it still sends a heartbeat, or the reply to one, and the time during which it could not
