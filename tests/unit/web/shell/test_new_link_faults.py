@@ -28,6 +28,7 @@ from wraft.core.errors import StateFailed, StorageFailed
 from wraft.storage.indexeddb.unstable import BACKUP
 from wraft.transport.common import Durability, new_key
 from wraft.web._shell.session import presenter
+from wraft.web._shell.storage.cluster_store import LINK_NOTES
 
 
 def is_old_version(key: str) -> bool:
@@ -381,6 +382,20 @@ async def test_pending_changes_wait_for_the_old_version_that_they_may_build_on(
     assert submitted not in bob.area.items
 
 
+async def test_a_full_browser_does_not_offer_a_deleted_old_version_again(
+    devices: Devices,
+) -> None:
+    bob, key = await miss_the_new_link(devices)
+    bob.area.setItem(submitted := f"raft-web-submitted/counter/{devices.key}/1", "{}")
+    with no_space(bob, bob.store.item_key(LINK_NOTES).__eq__):
+        await devices.open(bob, key)
+        await bob.shows("old-version", "kept its earlier version")
+        delete(bob)
+        await bob.click("add-left-behind")
+        await devices.restarts(bob)
+    assert submitted not in bob.area.items
+
+
 async def test_submitted_text_stays_under_the_old_link_until_it_fits(devices: Devices) -> None:
     bob, key = await miss_the_new_link(devices)
     old, new = (f"raft-web-submitted/counter/{one}/1" for one in (devices.key, key))
@@ -443,6 +458,15 @@ async def fork(devices: Devices) -> tuple[Browser, Browser]:
     return ann, bob
 
 
+async def add_pending_changes(browser: Browser) -> None:
+    """They may build on the fork's version, so the page asks about that first."""
+    await browser.shows("left-behind", "first add what is missing")
+    assert not browser.page.is_shown("add-left-behind")
+    while browser.page.is_shown("old-version"):
+        delete(browser)
+    await browser.click("add-left-behind")
+
+
 async def test_a_fork_is_offered_again_whenever_it_has_changed(devices: Devices) -> None:
     ann, bob = await fork(devices)
     own = bob.key
@@ -470,7 +494,7 @@ async def test_a_fork_stays_usable_and_keeps_its_versions_after_its_changes_were
     await devices.close(bob)
     cat.app.member.propose(Add(20))
     await devices.open(cat, ann.key)
-    await cat.click("add-left-behind")
+    await add_pending_changes(cat)
     await devices.restarts(cat)
     assert cat.key == ann.key
     await has_total(ann, 27)
@@ -488,7 +512,7 @@ async def test_a_fork_is_offered_a_change_to_a_borrowed_state(devices: Devices) 
     cat = await devices.add()
     cat.app.member.propose(Add(20))
     await devices.open(cat, ann.key)
-    await cat.click("add-left-behind")
+    await add_pending_changes(cat)
     await devices.restarts(cat)
     await has_total(ann, 27)
 

@@ -48,7 +48,7 @@ Reason = Literal["replaced", "corrupt", "cloned", "unreadable", "outdated"]
 class Version(NamedTuple):
     """A discarded state."""
 
-    reason: str
+    reason: str  # ends with "-journal" if it was read from the journal of another link
     text: str
     item: str = ""  # in local storage; "" if it did not fit
 
@@ -166,7 +166,7 @@ class Copies:
             elif old.moved_to == self.store.key:  # A mere visit must not take it away.
                 old.area.removeItem(item)
         if self.missing and (contents := await old.salvage(self._make_state(), closer)):
-            reason = "forked" if is_fork else "journal"
+            reason = "forked-journal" if is_fork else "replaced-journal"
             fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
         self._compared_at = 0
         self._changed()
@@ -213,8 +213,8 @@ class Copies:
         return is_safe
 
     def _store_version(self, text: str, reason: str) -> bool:
-        stored = self._stored()
-        if any(text == one.text for one in stored):
+        stored, is_journal = self._stored(), reason.endswith("-journal")  # Its reason must be kept.
+        if any(one.text == text and (one.reason == reason or not is_journal) for one in stored):
             return True
         if len(stored) < MAX_VERSIONS:
             last = stored[-1].item.removeprefix(self._prefix).partition("/")[0] if stored else 0

@@ -136,6 +136,7 @@ class LinkRotation:
         self._moved_to = store.moved_to
         self._earlier = b""
         self._next_attempt = 0.0
+        self._adopted: set[str] = set()  # keys, in case a full browser cannot store `adopted_by`
         self.kind = store.kind
         """The kind of the link that is being made."""
         self.initiator: str | None = None
@@ -328,10 +329,11 @@ class LinkRotation:
 
     def _has_adopted(self, old: ClusterStore) -> bool:
         ours = {_secret_of(self._store.key), *self.notes.earlier}
-        return bool(old.load(LINK_NOTES, _Notes).adopted_by & ours)
+        return old.key in self._adopted or bool(old.load(LINK_NOTES, _Notes).adopted_by & ours)
 
     async def _adopt(self, old: ClusterStore) -> None:
         if await self._copies.adopt(old, self.notes.earlier.get(_secret_of(old.key))):
+            self._adopted.add(old.key)
             notes = old.load(LINK_NOTES, _Notes)
             notes.adopted_by.add(_secret_of(self._store.key))
             old.save(LINK_NOTES, notes)

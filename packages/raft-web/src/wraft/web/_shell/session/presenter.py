@@ -291,7 +291,7 @@ class Presenter:
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),
-            has_old_version=any(one.reason == "journal" for one in versions),
+            has_old_version=any(one.reason.endswith("-journal") for one in versions),
             offers_new_link=link.notes.offers,
             link_error=link.error,
             awaits_keepers=link.awaits_keepers,

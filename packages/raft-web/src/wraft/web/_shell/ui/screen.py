@@ -59,7 +59,7 @@ class Facts(NamedTuple):
     is_owner: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
-    has_old_version: bool = False  # of that link's journal, which lacks those changes
+    has_old_version: bool = False  # of that link's journal, on which those changes may build
     offers_new_link: bool = False
 
     estimate: StorageEstimate = StorageEstimate()
@@ -153,7 +153,6 @@ _UNSTORABLE: Final = (
 _UNDONE: Final = f"A bug in the app showed a change that was never saved. {_TELL_AUTHOR}"
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
-    "journal": "This device kept its earlier version, which may have changes that are missing.",
     "forked": (
         "This {noun} also continues under another link, with changes that are missing here. Add "
         "them only if everybody who has this link may see them."
@@ -269,7 +268,7 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
 
 def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
     """Offer a version that was set aside. Unlike the others, this banner needs no member."""
-    text = _SET_ASIDE[reason].format(noun=noun)
+    text = _SET_ASIDE[reason.removesuffix("-journal")].format(noun=noun)
     if more:
         text += f" It has {more} more: delete this one to see the next."
     buttons = {"add-old-version": "Add what is missing…"} if can_add else {}
