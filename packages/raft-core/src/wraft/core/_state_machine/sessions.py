@@ -223,9 +223,7 @@ class Sessions(Struct):
         """
         excess = sum(len(session.outcomes) for session in self.clients.values()) - MAX_OUTCOMES
         for session in sorted(self.clients.values(), key=lambda session: session.last_command):
-            if excess <= 0:
-                return
-            if len(session.outcomes) > MAX_OUTCOMES // self.max_clients:
+            if excess > 0 and len(session.outcomes) > MAX_OUTCOMES // self.max_clients:
                 excess -= len(session.outcomes)
                 self.result_bytes -= sum(len(outcome.data) for outcome in session.outcomes.values())
                 session.outcomes, session.horizon = {}, session.last_command
