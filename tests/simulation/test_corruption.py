@@ -36,6 +36,11 @@ def test_an_edited_program_destroys_nothing_that_a_majority_recorded() -> None:
     require(counts, ["edit", "edit reverted", "replay differed"])
 
 
+def test_an_edit_destroys_nothing_that_members_recorded_without_evidence() -> None:
+    """They stop before any comparison, and one that was absent catches up with the edit."""
+    require(total_counts([31018977, 1000189], PROFILES["edits"]), ["edit", "clean stop"])
+
+
 @pytest.mark.nightly
 def test_reverting_an_edit_restores_the_data_in_many_histories() -> None:
     counts = total_counts(range(400), PROFILES["edits"])

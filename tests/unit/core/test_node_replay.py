@@ -380,6 +380,25 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
             assert node.status().log.compaction_error is None
 
 
+@pytest.mark.parametrize("is_confirmed", [False, True])
+async def test_a_member_that_stops_keeps_its_log_until_its_state_is_confirmed(
+    *, is_confirmed: bool
+) -> None:
+    site = Site()
+    async with site.run(Expenses()) as ann:
+        await write(ann)
+        ann.halt(Stopped("killed before a comparison"))
+    site.log = (await site.stored()).entries
+    async with site.run(Expenses()) as ann:
+        assert await titles(ann) == ["Typo", "Hotel"]
+        await asyncio.sleep(RECORDED if is_confirmed else 0)
+    async with site.run(Validating()) as ann:
+        if is_confirmed:
+            assert await titles(ann) == ["Typo", "Hotel"]
+        else:
+            assert "The log is intact" in await mismatch(ann)
+
+
 async def test_the_version_is_not_raised_while_a_replay_differs() -> None:
     site = Site()
     await site.write()

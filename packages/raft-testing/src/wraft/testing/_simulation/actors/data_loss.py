@@ -52,8 +52,7 @@ class LostStorages(Actor):
         cluster.crash(name)
         cluster.retired.add(name)
         self._lost.add(name)
-        quick = rng.random() < 0.3
-        down = 0.01 if quick else cluster.profile.down_time
+        down = 0.01 if rng.random() < 0.3 else cluster.profile.down_time
         cluster.add_new_member(random_delay(rng, down), returning=name)
         if rng.random() < 0.3:
             cluster.schedule.after(random_delay(rng, 2.0), self._return, name)
@@ -94,8 +93,7 @@ class Clones(Actor):
         self._cluster.record("image", name)
 
     def _restart_from_image(self, rng: Random) -> None:
-        name = self.clone_random(rng)
-        if name is not None:
+        if (name := self.clone_random(rng)) is not None:
             down = 0.01 if rng.random() < 0.5 else self._profile.down_time
             self._cluster.restart_later(name, random_delay(rng, down))
 
@@ -331,7 +329,8 @@ class Edits(Actor):
         member.program = self._program
         if grace and member.driver and member.running and not member.paused and self._events.active:
             member.driver.step_down()
-            member.take_snapshot()
+            if not member.driver.corruption.needs_log:
+                member.take_snapshot()
         self._cluster.schedule.after(grace, self._stop, name, down)
 
     def _stop(self, name: NodeId, down: float) -> None:
