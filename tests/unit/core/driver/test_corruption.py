@@ -1,13 +1,16 @@
 """Members find a state that differs, and repair it. Simulated members have the real driver."""
 
 from collections.abc import Callable
+from itertools import pairwise
 from typing import Any, ClassVar
 
 import pytest
 from msgspec.structs import replace
 
+from tests.unit.core.rig import alone
 from wraft.core import Context, RaftError
 from wraft.core._driver.corruption import CorruptionCheck, judge
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import DigestReply
 from wraft.core.errors import StateFailed
 from wraft.core.status import CorruptState
@@ -198,6 +201,26 @@ def test_a_large_state_is_compared_rarely() -> None:
         cluster.write()
         cluster.run(0.5)
     assert 2 <= cluster.counts["states agreed"] / len(cluster.followers) <= 3  # Every 10 s.
+
+
+@pytest.mark.parametrize("is_always_slow", [False, True])
+def test_only_digests_that_stay_slow_make_comparisons_rare(
+    monkeypatch: pytest.MonkeyPatch, *, is_always_slow: bool
+) -> None:
+    """A single slow one may have been interrupted, for example on a phone that was locked."""
+    rig, digest, times = alone(), StateMachine.digest, list[float]()
+
+    def digest_slowly(machine: StateMachine) -> object:
+        rig.now += 0.4 if is_always_slow or not times else 0
+        times.append(rig.now)
+        return digest(machine)
+
+    monkeypatch.setattr(StateMachine, "digest", digest_slowly)
+    for _ in range(300):
+        rig.submit()
+        rig.wait(1)
+    gaps = [later - earlier for earlier, later in pairwise(times)]
+    assert gaps[-1] >= 80 if is_always_slow else max(gaps) < 10
 
 
 def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:

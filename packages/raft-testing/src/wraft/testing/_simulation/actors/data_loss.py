@@ -81,9 +81,8 @@ class Clones(Actor):
         self._images: dict[NodeId, list[StorageImage]] = {}
 
     def start(self) -> None:
-        profile = self._profile
-        self._repeat_at_member("image", profile.image_every, self.take_image)
-        self._events.repeat("clone", profile.clone_every, self._restart_from_image)
+        self._repeat_at_member("image", self._profile.image_every, self.take_image)
+        self._events.repeat("clone", self._profile.clone_every, self._restart_from_image)
 
     def take_image(self, name: NodeId, rng: Random) -> None:
         images = self._images.setdefault(name, [])
