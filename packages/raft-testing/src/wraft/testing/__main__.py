@@ -27,6 +27,7 @@ _profile_option = click.option(
 
 def main(arguments: Sequence[str]) -> None:
     """Run a command line and exit, with status 1 if a history broke an invariant."""
+    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
     if arguments[:1] == ["campaign"]:
         run_campaign(arguments[1:], "python -m wraft.testing campaign", **_SETTINGS)
     else:
@@ -48,7 +49,6 @@ def replay(
     seed: int, steps: int, profile: str | None, only: list[str] | None, *, trace: bool
 ) -> None:
     """Run one simulated history. See also `python -m wraft.testing campaign -h`."""
-    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
     faults = PROFILES[profile] if profile else profile_of(seed)
     try:
         world = simulate(
