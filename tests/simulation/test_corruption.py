@@ -38,7 +38,7 @@ def test_an_edited_program_destroys_nothing_that_a_majority_recorded() -> None:
 
 def test_an_edit_destroys_nothing_that_members_recorded_without_evidence() -> None:
     """They stop before any comparison, and one that was absent catches up with the edit."""
-    require(total_counts([31018977, 1000189], PROFILES["edits"]), ["edit", "clean stop"])
+    require(total_counts([31018977, 1000189, 1000747], PROFILES["edits"]), ["edit", "clean stop"])
 
 
 @pytest.mark.nightly

@@ -111,8 +111,7 @@ class Clones(Actor):
         cluster.record("clone", name)
         cluster.counts["clone of a leader"] += name in cluster.leaders
         cluster.crash(name, clean=True)
-        at_start = rng.random() < 0.25
-        cluster.clone_detection.cloned(name, storage.durable.term, at_start=at_start)
+        cluster.clone_detection.cloned(name, storage.durable.term, at_start=rng.random() < 0.25)
         storage.restore(image)
         cluster.invariants.cloned(storage.durable)
         cluster.network.clone(name)
