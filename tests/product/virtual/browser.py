@@ -91,6 +91,7 @@ class _Location:
     def __init__(self, page: _Page, address: str) -> None:
         self._page = page
         self.search = ""
+        self.is_reloading = False
         self.replace(None, "", address)
 
     def replace(self, _state: None, _title: str, address: str) -> None:
@@ -111,6 +112,7 @@ class _Location:
         self._page.call_soon(self._page.dispatch, "hashchange")
 
     def reload(self) -> None:
+        self.is_reloading = True
         self._page.call_soon(self._page.device.replace_page, self._page)
 
 
@@ -276,6 +278,8 @@ class VirtualDevice(Machine):
 
     async def look(self) -> Element:
         page = self.pages[-1]
+        if page.location.is_reloading:  # The address may already be that of the next page.
+            return Element("html")
         children = [one for name in (page.screen, *_FOOT) for one in page.regions[name].children]
         if children != self._shown.children:
             self._shown = Element("html", {}, children)
