@@ -16,7 +16,6 @@ import time
 from collections.abc import Callable, Iterable
 from contextlib import AsyncExitStack
 from pathlib import Path
-from types import TracebackType
 from typing import Any, Final, Generic, Literal, Protocol, Self, overload
 
 import msgspec
@@ -156,12 +155,7 @@ class LocalCluster(Generic[S_co]):
             raise
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
         await self._stop()
         if error is None and self._checks is not None:
             self._checks.check_unchanged()

@@ -2,7 +2,6 @@
 
 import asyncio
 from abc import ABC, abstractmethod
-from types import TracebackType
 from typing import Final, Generic, Self, TypeVar
 
 from wraft.coordination._client.leases import GuardedBlock, RenewedLease, SharedLease, SingleStart
@@ -130,12 +129,7 @@ class Claim(ABC, Generic[T]):
         self._block.enter()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
         """Release the claim.
 
         :raises LockLost: it was lost before the end of the block, which was therefore cancelled

@@ -10,7 +10,6 @@ from collections import defaultdict
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
 from itertools import count
-from types import TracebackType
 from typing import Any, Final, Self, TypeVar
 
 from wraft.coordination._client.connection import MemberConnection
@@ -70,12 +69,7 @@ class Lease:
         self._block.enter()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
         """Delete the keys."""
         is_lost = self._block.leave(error)
         try:
