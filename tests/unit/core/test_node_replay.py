@@ -1,7 +1,7 @@
 """A replay that does not reproduce the acknowledged state is reported, and changes nothing."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from copy import deepcopy
 from functools import partial
@@ -57,6 +57,14 @@ class Validating(Expenses):
     def add(self, title: str, year: int) -> None:
         validate(year)
         super().add(title, year)
+
+
+class ValidatingWithMoreCommands(Validating):
+    """Its digests cannot be compared with those of ``Expenses``."""
+
+    @command
+    def clear(self, context: Context) -> None:
+        self.items.clear()
 
 
 class DatedExpense(Expense):
@@ -342,10 +350,12 @@ async def test_a_lone_member_with_a_wrong_record_stops_nobody_else() -> None:
         assert await titles(newcomer) == ["Typo", "Hotel"]
 
 
-@pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ann", ""])
-async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
-    goes_back: str,
-) -> None:
+Start = Callable[[str, type[Expenses]], Awaitable[None]]
+
+
+@asynccontextmanager
+async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Start]]:
+    """Yield three members, of which one has missed all commands, and a way to restart them."""
     site, stacks = Site(), {name: AsyncExitStack() for name in ("ann", "ben", "cem")}
     nodes: dict[str, Node[Any]] = {}
 
@@ -360,10 +370,18 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
         await stacks["cem"].aclose()
         await write(nodes["ann"])
         await asyncio.sleep(RECORDED)
+        site.log = (await site.stored()).entries
+        yield nodes, start
+
+
+@pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ann", ""])
+async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
+    goes_back: str,
+) -> None:
+    async with written_without_cem() as (nodes, start):
         for node in nodes.values():
             node.halt(Stopped("killed"))
-        site.log = (await site.stored()).entries
-        for name in stacks:
+        for name in nodes:
             await start(name, Validating)
         await asyncio.sleep(10 * RECORDED)
         assert nodes["cem"].status().comparison.disputing_members == ("ann", "ben")
@@ -377,6 +395,23 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
         await asyncio.sleep(100 * RECORDED)
         for node in nodes.values():
             assert await titles(node) == (["Typo", "Hotel"] if goes_back else ["Wrong"])
+            assert node.status().log.compaction_error is None
+
+
+@pytest.mark.parametrize("crashes", [False, True])
+async def test_a_member_that_was_absent_gains_no_evidence_from_those_with_other_commands(
+    *, crashes: bool
+) -> None:
+    async with written_without_cem() as (nodes, start):
+        for program in ValidatingWithMoreCommands, Expenses:
+            for name in "cem", "ann", "ben":
+                if crashes:
+                    nodes[name].halt(Stopped("killed"))
+                await start(name, program)
+                await asyncio.sleep(10 * RECORDED)
+        await asyncio.sleep(100 * RECORDED)
+        for node in nodes.values():
+            assert await titles(node) == ["Typo", "Hotel"]
             assert node.status().log.compaction_error is None
 
 

@@ -513,7 +513,8 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
 
     ``corrupt`` and ``tied`` cover all layouts, and ``agreed_index`` is the lowest among them. If
     the receiver's replay differed, ``right`` lists the members that may repair it. ``disputing``
-    lists those that nobody may repair. ``has_quorum`` means that a majority has answered.
+    lists those that nobody may repair. ``has_quorum`` means that a majority has answered, and
+    ``confirms`` that the round is evidence for the receiver, unless it is corrupt or disputed.
     """
 
     leader_term: Term
@@ -524,6 +525,7 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     tied: tuple[NodeId, ...] = ()
     disputing: tuple[NodeId, ...] = ()
     has_quorum: bool = True
+    confirms: bool = False
 
 
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict
