@@ -451,3 +451,14 @@ def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState],
     assert command
     ann.room.propose(command)
     assert (text, items(ann)) == ("X", "A B+ C X+")
+
+
+def test_an_edit_that_also_came_from_another_version_leaves_one_item(
+    visit: Visit[TodoState], ann: Page
+) -> None:
+    ((_, command),) = missing_items(visit.state, TodoState({"a": Todo("X", completed=True)}))
+    assert command
+    ann.room.propose(command)
+    assert items(ann) == "A B+ C X+"
+    ann.room.propose(TodoState.retitle("a", "X", old="A"))
+    assert items(ann) == "X+ B+ C"

@@ -2,11 +2,10 @@
 
 from collections.abc import Iterator
 from functools import partial
-from zlib import crc32
 
 from todo import actions, unsaved
 from todo.actions import Window
-from todo.state import CHANGED, MAX_NAME_LENGTH, Todo, TodoState, too_long
+from todo.state import CHANGED, MAX_NAME_LENGTH, Todo, TodoState, too_long, variant_id
 from todo.unsaved import Note
 from wraft.core import Call
 from wraft.web import App, Person, Room
@@ -295,7 +294,7 @@ def missing_items(
         if todo.title not in ids:
             id = old_id
             while id in state.todos:
-                id = f"{crc32(f'{id} {todo.title}'.encode()):08x}"
+                id = variant_id(id, todo.title)
             yield todo.title, TodoState.restore({id: todo}, {})
         elif todo.completed and todo.title not in completed:
             yield f"✓ {todo.title}", TodoState.set_completed(ids[todo.title], completed=True)

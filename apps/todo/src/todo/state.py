@@ -1,5 +1,7 @@
 """The replicated list and its commands. Runs on any Python, in a page or not."""
 
+from zlib import crc32
+
 from msgspec import Struct
 
 from wraft.core import NEW_ID, Context, Refused, command
@@ -43,13 +45,19 @@ class TodoState(Struct):
 
     @command
     def retitle(self, context: Context, id: str, title: str, old: str | None = None) -> None:
-        """Change a title, unless it is no longer `old`. None: whatever it is."""
+        """Change a title, unless it is no longer `old`. None: whatever it is.
+
+        If the same edit was already added from another version of the list, the two items merge.
+        """
         title, todo = _checked(title), self.todos.get(id)
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        self.todos[id] = Todo(title, todo.completed)
+        completed, twin = todo.completed, variant_id(id, title)
+        if twin in self.todos and self.todos[twin].title == title:
+            completed |= self.todos.pop(twin).completed
+        self.todos[id] = Todo(title, completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -106,6 +114,11 @@ class TodoState(Struct):
         if len(trim(name)) > MAX_NAME_LENGTH:
             raise Refused(f"A name has at most {MAX_NAME_LENGTH} characters.")
         self.name = trim(name)
+
+
+def variant_id(id: str, title: str) -> str:
+    """Return the id under which to add an item that has this title in another version."""
+    return f"{crc32(f'{id} {title}'.encode()):08x}"
 
 
 def trim(text: str) -> str:

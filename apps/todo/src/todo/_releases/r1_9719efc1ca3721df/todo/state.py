@@ -4,6 +4,7 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
+from zlib import crc32
 from msgspec import Struct
 from wraft.core import NEW_ID, Context, Refused, command
 MAX_ID_LENGTH = 32
@@ -32,7 +33,10 @@ class TodoState(Struct):
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        self.todos[id] = Todo(title, todo.completed)
+        completed, twin = (todo.completed, variant_id(id, title))
+        if twin in self.todos and self.todos[twin].title == title:
+            completed |= self.todos.pop(twin).completed
+        self.todos[id] = Todo(title, completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -82,6 +86,9 @@ class TodoState(Struct):
         if len(trim(name)) > MAX_NAME_LENGTH:
             raise Refused(f'A name has at most {MAX_NAME_LENGTH} characters.')
         self.name = trim(name)
+
+def variant_id(id: str, title: str) -> str:
+    return f"{crc32(f'{id} {title}'.encode()):08x}"
 
 def trim(text: str) -> str:
     return text.strip(_BLANKS)
