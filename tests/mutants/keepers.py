@@ -135,8 +135,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "members whose replay differs confirm each other's state",
         "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
         "core/_driver/corruption.py",
-        "if reply.digest and not reply.doubted:",
-        "if reply.digest:",
+        "if one.digest and not one.doubted}",
+        "if one.digest}",
     ),
     Mutant(
         "a page saves a wrong file without a warning",

@@ -60,11 +60,17 @@ class Validating(Expenses):
 
 
 class ValidatingWithMoreCommands(Validating):
-    """Its digests cannot be compared with those of ``Expenses``."""
-
     @command
     def clear(self, context: Context) -> None:
         self.items.clear()
+
+
+class ValidatingWithAWiderType(Validating):
+    count: int | str = 0  # type: ignore[assignment]  # the edit
+
+
+class ValidatingWithAnotherField(Validating):
+    note: str = ""
 
 
 class DatedExpense(Expense):
@@ -398,12 +404,16 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
             assert node.status().log.compaction_error is None
 
 
+RESHAPED = ValidatingWithMoreCommands, ValidatingWithAWiderType, ValidatingWithAnotherField
+
+
 @pytest.mark.parametrize("crashes", [False, True])
-async def test_a_member_that_was_absent_gains_no_evidence_from_those_with_other_commands(
-    *, crashes: bool
+@pytest.mark.parametrize("edited", RESHAPED)
+async def test_a_member_that_was_absent_does_not_prevail_because_its_program_has_another_shape(
+    edited: type[Expenses], *, crashes: bool
 ) -> None:
     async with written_without_cem() as (nodes, start):
-        for program in ValidatingWithMoreCommands, Expenses:
+        for program in edited, Expenses:
             for name in "cem", "ann", "ben":
                 if crashes:
                     nodes[name].halt(Stopped("killed"))
@@ -413,6 +423,25 @@ async def test_a_member_that_was_absent_gains_no_evidence_from_those_with_other_
         for node in nodes.values():
             assert await titles(node) == ["Typo", "Hotel"]
             assert node.status().log.compaction_error is None
+
+
+@pytest.mark.parametrize("edited", RESHAPED)
+async def test_a_write_during_a_rolling_restart_survives_an_edit_that_would_refuse_it(
+    edited: type[Expenses],
+) -> None:
+    async with written_without_cem() as (nodes, start):
+        await start("cem", Expenses)
+        await asyncio.sleep(10 * RECORDED)
+        await start("ann", edited)
+        await asyncio.sleep(10 * RECORDED)
+        await nodes["ben"].propose(Expenses.save("Taxi", 26))
+        await asyncio.sleep(10 * RECORDED)
+        for program, names in (edited, "ben cem"), (Expenses, "ann ben cem"):
+            for name in names.split():
+                await start(name, program)
+                await asyncio.sleep(10 * RECORDED)
+        for node in nodes.values():
+            assert await titles(node) == ["Typo", "Hotel", "Taxi"]
 
 
 @pytest.mark.parametrize("is_confirmed", [False, True])

@@ -93,7 +93,7 @@ class Cluster:
 )
 def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) -> None:
     replies = {
-        name: DigestReply(1, 1, b"", digest.encode(), 0, warns=False)
+        name: DigestReply(1, 1, digest.encode(), 0, warns=False)
         for name, digest in zip("abcdef", digests, strict=False)
     }
     assert judge(replies, set(voters), "a", is_complete=is_complete) == list(right)
@@ -101,7 +101,7 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
 
 @pytest.mark.parametrize("evidence", [{"evidence": 6}, {"is_witness": True}])
 def test_evidence_outweighs_a_majority(evidence: dict[str, Any]) -> None:
-    newcomer = DigestReply(1, 1, b"", b"edited", 0, warns=False, evidence=5)
+    newcomer = DigestReply(1, 1, b"edited", 0, warns=False, evidence=5)
     replies = {"a": newcomer, "b": newcomer, "c": replace(newcomer, digest=b"right", **evidence)}
     assert judge(replies, set("abc"), "a", is_complete=True) == ["c"]
 

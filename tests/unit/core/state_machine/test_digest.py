@@ -9,8 +9,8 @@ from enum import Enum, StrEnum
 from math import inf, nan
 from types import GenericAlias
 from typing import Any, Literal
+from zlib import crc32
 
-import msgspec
 import pytest
 from msgspec import UNSET, Struct, UnsetType, defstruct
 
@@ -89,10 +89,9 @@ def value(**fields: Any) -> bytes:
 def test_the_digest_is_the_same_in_every_python() -> None:
     """This file also runs in Pyodide."""
     digest = digest_of(example())
-    assert (digest.layout.hex(), digest.value.hex()) == (
-        "b89067546546e7342f8337bc86e9b846",
-        "f77c76fd5f1eb596365bce36738b259d",
-    )
+    assert digest.value.hex() == "b4a7e6b2f561883ac146a12570df17d9"
+    # A replay finds the recorded parts by their names.
+    assert crc32(" ".join(digest.parts).encode()) == 2_411_075_307
 
 
 @pytest.mark.slow
@@ -158,16 +157,14 @@ def test_timers_and_the_time_count() -> None:
     assert len({digest(1, 9, "a"), digest(2, 9, "a"), digest(1, 8, "a"), digest(1, 9, "b")}) == 4
 
 
-def test_another_program_has_another_layout() -> None:
-    def layout(*inner: tuple[str, type], name: str = "Item", version: int = 0) -> bytes:
-        item: Any = msgspec.defstruct(name, inner)
-        state = msgspec.defstruct("State", [("items", list[item], [])])
-        return digest_of(state(), version=version).layout
+def test_programs_with_wider_types_or_more_commands_have_the_same_digest() -> None:
+    def digest(kind: Any, commands: Any, count: int = 1) -> bytes:
+        item: Any = defstruct("Item", [("count", kind)])
+        state = defstruct("State", [("items", list[item])])([item(count)])
+        return digest_of(state, commands=commands, timers=[Fish(2)]).value
 
-    first = layout(("a", int))
-    assert first == layout(("a", int), name="Renamed")
-    others = {layout(("a", str)), layout(("a", int), ("b", int)), layout(("a", int), version=1)}
-    assert len({first, *others}) == 4
+    assert digest(int, Fish) == digest(int | None, Fish) == digest(int, Fish | Cat)
+    assert digest(int, Fish) != digest(int | None, Fish | Cat, count=2)
 
 
 def differing_parts(*programs: tuple[Any, object]) -> set[str]:

@@ -36,16 +36,15 @@ _MAX_PATH: Final = 8
 
 
 class Digest(Struct, frozen=True):
-    """A hash of a state. Two values are comparable only if their layouts are equal."""
+    """A hash of a state."""
 
-    layout: bytes
-    """A hash of the names and types of all fields, which may differ between programs."""
     value: bytes
+    """A hash of ``parts`` without their names, so a new command does not look like corruption."""
     size: int
     """How many bytes were hashed."""
     parts: dict[str, bytes]
     """A hash of each field, including those inside lists and dicts. Two programs can compare the
-    parts that they share, whatever their layouts. Each name starts with the State's field."""
+    parts that they share, whatever their fields. Each name starts with the State's field."""
     has_state: bool
     """If False, the digest covers only the timers and counters (``is_compared``)."""
     failed_count: int
@@ -88,12 +87,11 @@ def digest_of(
     :param timers: the commands of its timers
     """
     kind: Any = type(state)
-    fields_layout, commands_layout = f"{version} {_layout(kind)}", _layout(commands)
     columns: dict[str, Sequence[Any]] = {"timers and counters": [extra]}
     if timers:
-        columns[f"timers {commands_layout}"] = timers
+        columns[f"timers {_layout(commands)}"] = timers
     if isinstance(state, ComparedState):
-        columns[f"compared() {fields_layout}"] = [state.compared()]
+        columns[f"compared() {version} {_layout(kind)}"] = [state.compared()]
     elif is_compared(state):
         columns.update(_columns([state], _type_info(kind)))
     encoded = {}
@@ -102,9 +100,9 @@ def digest_of(
         with suppress(*(() if isinstance(state, ComparedState) else _ENCODE_ERRORS)):
             encoded[name] = _encode(_each(items))
     parts = {name: _hash(data) for name, data in encoded.items()}
-    layout = _hash(_encode([fields_layout, commands_layout]))
+    value = _hash(b"".join(parts[name] for name in sorted(parts)))
     size = sum(map(len, encoded.values()))
-    return Digest(layout, _hash(_encode(parts)), size, parts, is_compared(state), failed_count)
+    return Digest(value, size, parts, is_compared(state), failed_count)
 
 
 def _columns(

@@ -488,7 +488,7 @@ class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
 
 @final
 class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
-    """The sender's digest, or empty if it has none. Only digests of one ``layout`` compare.
+    """The sender's digest, or empty if it has none.
 
     ``agreed_index`` is the latest index at which the sender's state matched another member's.
     ``warns`` means that the sender knows of a problem, and so needs another verdict. The sender has
@@ -498,7 +498,6 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
 
     leader_term: Term
     round: Count
-    layout: bytes
     digest: bytes
     agreed_index: Index
     warns: bool
@@ -509,12 +508,11 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
 
 @final
 class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
-    """Which members have the cluster's state in the receiver's layout, and which are corrupt.
+    """Which members have the cluster's state, and which are corrupt.
 
-    ``corrupt`` and ``tied`` cover all layouts, and ``agreed_index`` is the lowest among them. If
+    Without a winner, all are ``tied``. ``agreed_index`` is the lowest among the corrupt or tied. If
     the receiver's replay differed, ``right`` lists the members that may repair it. ``disputing``
-    lists those that nobody may repair. ``has_quorum`` means that a majority has answered, and
-    ``confirms`` that the round is evidence for the receiver, unless it is corrupt or disputed.
+    lists those that nobody may repair. ``has_quorum`` means that a majority has answered.
     """
 
     leader_term: Term
@@ -525,7 +523,6 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     tied: tuple[NodeId, ...] = ()
     disputing: tuple[NodeId, ...] = ()
     has_quorum: bool = True
-    confirms: bool = False
 
 
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict
