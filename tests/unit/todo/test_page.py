@@ -453,12 +453,23 @@ def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState],
     assert (text, items(ann)) == ("X", "A B+ C X+")
 
 
-def test_an_edit_that_also_came_from_another_version_leaves_one_item(
-    visit: Visit[TodoState], ann: Page
-) -> None:
+@pytest.fixture
+def variant(visit: Visit[TodoState], ann: Page) -> None:
+    """Add the item X from a version in which A was edited to that, and completed."""
     ((_, command),) = missing_items(visit.state, TodoState({"a": Todo("X", completed=True)}))
     assert command
     ann.room.propose(command)
-    assert items(ann) == "A B+ C X+"
+
+
+@pytest.mark.usefixtures("variant")
+def test_a_pending_edit_that_another_version_has_added_is_not_repeated(ann: Page) -> None:
     ann.room.propose(TodoState.retitle("a", "X", old="A"))
-    assert items(ann) == "X+ B+ C"
+    assert items(ann) == "A B+ C X+"
+
+
+@pytest.mark.usefixtures("variant")
+def test_editing_an_item_to_match_its_variant_leaves_one_and_can_be_undone(ann: Page) -> None:
+    edit(ann, "A", "X")
+    assert items(ann) == "B+ C X+"
+    ann.click("Undo")
+    assert items(ann) == "A B+ C X+"

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from todo import unsaved
-from todo.state import Todo, TodoState, too_long, trim
+from todo.state import Todo, TodoState, has_variant, too_long, trim
 from wraft.core import Call
 from wraft.web import Room
 from wraft.web import html as h
@@ -103,7 +103,10 @@ def begin_edit(room: Room[TodoState], id: str) -> None:
 
 
 def save_edit(room: Room[TodoState]) -> None:
-    """Save the text and end the editing, unless it is too long. An empty text deletes the item."""
+    """Save the text and end the editing, unless it is too long.
+
+    An empty text deletes the item, and so does the text of its variant from another version.
+    """
     window = room.local(Window)
     if window.edit is None or too_long(window.edit.text):
         return
@@ -112,7 +115,7 @@ def save_edit(room: Room[TodoState]) -> None:
         if unsaved.forget(room, id):
             if title:
                 unsaved.retry(room, id, title)
-        elif title:
+        elif title and not has_variant(room.optimistic_state.todos, id, title):
             room.do.retitle(id, title, old)
             _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)])
         else:

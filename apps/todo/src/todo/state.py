@@ -47,17 +47,15 @@ class TodoState(Struct):
     def retitle(self, context: Context, id: str, title: str, old: str | None = None) -> None:
         """Change a title, unless it is no longer `old`. None: whatever it is.
 
-        If the same edit was already added from another version of the list, the two items merge.
+        It does nothing if the list already has the edited item from another version.
         """
         title, todo = _checked(title), self.todos.get(id)
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        completed, twin = todo.completed, variant_id(id, title)
-        if twin in self.todos and self.todos[twin].title == title:
-            completed |= self.todos.pop(twin).completed
-        self.todos[id] = Todo(title, completed)
+        if not has_variant(self.todos, id, title):
+            self.todos[id] = Todo(title, todo.completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -119,6 +117,12 @@ class TodoState(Struct):
 def variant_id(id: str, title: str) -> str:
     """Return the id under which to add an item that has this title in another version."""
     return f"{crc32(f'{id} {title}'.encode()):08x}"
+
+
+def has_variant(todos: dict[str, Todo], id: str, title: str) -> bool:
+    """Return whether an item was added again from a version in which it has this title."""
+    variant = todos.get(variant_id(id, title))
+    return variant is not None and variant.title == title
 
 
 def trim(text: str) -> str:

@@ -33,10 +33,8 @@ class TodoState(Struct):
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        completed, twin = (todo.completed, variant_id(id, title))
-        if twin in self.todos and self.todos[twin].title == title:
-            completed |= self.todos.pop(twin).completed
-        self.todos[id] = Todo(title, completed)
+        if not has_variant(self.todos, id, title):
+            self.todos[id] = Todo(title, todo.completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -89,6 +87,10 @@ class TodoState(Struct):
 
 def variant_id(id: str, title: str) -> str:
     return f"{crc32(f'{id} {title}'.encode()):08x}"
+
+def has_variant(todos: dict[str, Todo], id: str, title: str) -> bool:
+    variant = todos.get(variant_id(id, title))
+    return variant is not None and variant.title == title
 
 def trim(text: str) -> str:
     return text.strip(_BLANKS)
