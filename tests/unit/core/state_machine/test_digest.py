@@ -157,7 +157,7 @@ def test_timers_and_the_time_count() -> None:
     assert len({digest(1, 9, "a"), digest(2, 9, "a"), digest(1, 8, "a"), digest(1, 9, "b")}) == 4
 
 
-def test_programs_with_wider_types_or_more_commands_have_the_same_digest() -> None:
+def test_programs_with_wider_scalars_or_more_commands_have_the_same_digest() -> None:
     def digest(kind: Any, commands: Any, count: int = 1) -> bytes:
         item: Any = defstruct("Item", [("count", kind)])
         state = defstruct("State", [("items", list[item])])([item(count)])
