@@ -66,7 +66,7 @@ class ValidatingWithMoreCommands(Validating):
 
 
 class ValidatingWithAWiderType(Validating):
-    count: int | str = 0  # type: ignore[assignment]  # the edit
+    count: int | str = 0  # type: ignore[assignment]  # It stands for an edited class.
 
 
 class ValidatingWithAnotherField(Validating):
