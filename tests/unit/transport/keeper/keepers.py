@@ -55,6 +55,11 @@ class TappedKeeper:
     async def stop(self) -> None:
         await self._stack.aclose()
 
+    async def restart(self, **options: Any) -> None:
+        await self.stop()
+        self._options |= options
+        await self.start()
+
     async def _serve(self, websocket: ServerConnection) -> None:
         link = _Link(self)
         self.links.append(link)

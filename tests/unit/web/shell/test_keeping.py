@@ -6,8 +6,9 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
-from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
+from tests.unit.transport.keeper.keepers import LIMITS, TappedKeeper, look_at
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from tests.unit.web.shell.faults import settle
 from tests.unit.web.shell.test_new_link import has_total, make_link, meet
@@ -37,6 +38,13 @@ async def keeper(devices: Devices, tmp_path: Path) -> AsyncIterator[TappedKeeper
 
 async def is_saved_on_server(browser: Browser) -> None:
     await browser.shows("saving", "Saved on a server.")
+
+
+async def is_replaced_on_server(browser: Browser, old_key: str, keeper: TappedKeeper) -> None:
+    await is_saved_on_server(browser)
+    await browser.until(lambda: not browser.session.rotation.notes.old_keys)
+    (old,) = await look_at(NativeKeeperTransport(old_key, keeper.url))
+    assert (old.is_closed, old.keeper_id) == (True, None)
 
 
 async def starts_storing(browser: Browser) -> bool:
@@ -97,6 +105,43 @@ async def test_new_links_and_restored_versions_keep_their_kind(
     location = ann.page.window.location
     await ann.until(lambda: isinstance(location.hash, str))
     assert kind_of(parse_invitation(location.hash)) is kind
+
+
+async def test_the_old_copy_stays_until_the_keeper_has_the_new_one(
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await keeper.restart(limits=replace(LIMITS, address_copies=1))
+    ann = await devices.add(bootstrap=True)
+    await ann.app.member.propose(Add(7))
+    await is_saved_on_server(ann)
+    make_link(ann)
+    await ann.until(devices.tasks[ann].done)
+    with monkeypatch.context() as patch:
+        patch.setattr(link_rotation, "_TIMEOUT", 0.05)
+        await devices.restarts(ann)
+        await ann.shows("old-link-open", "The server has not followed the new link yet.")
+    (old,) = await look_at(NativeKeeperTransport(devices.key, keeper.url))
+    assert old.keeper_id is not None
+
+    await keeper.restart(limits=LIMITS)
+    await devices.reload(ann)
+    await is_replaced_on_server(ann, devices.key, keeper)
+
+
+async def test_an_empty_list_is_replaced_on_the_server_too(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    ann = await devices.add(bootstrap=True)
+    await ann.click("invite")
+    await is_saved_on_server(ann)
+    make_link(ann)
+    await ann.until(devices.tasks[ann].done)
+    await keeper.stop()
+    await devices.restarts(ann)
+    await ann.click("close-invite")
+    await devices.reload(ann)
+    await keeper.start()
+    await is_replaced_on_server(ann, devices.key, keeper)
 
 
 async def test_a_change_of_kind_replaces_the_list_until_somebody_else_has_joined(

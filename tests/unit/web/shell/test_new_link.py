@@ -305,7 +305,6 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await ann.until(devices.tasks[ann].done)
         await keeper.stop()
         await devices.restarts(ann)
-        await ann.until(lambda: "keepers" in ann.session.rotation._tasks)
         for _ in range(links - 1):
             await ann.shows("role", "leader")
             make_link(ann)

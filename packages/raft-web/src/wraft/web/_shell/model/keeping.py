@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 from wraft.core import RaftError, is_keeper
 from wraft.transport.keeper import OtherCopy
 from wraft.web._shell.model.leader_placement import LeaderPlacement
+from wraft.web._shell.model.link_rotation import EARLIER
 from wraft.web._shell.storage.cluster_store import has_data
 
 if TYPE_CHECKING:
@@ -87,6 +88,7 @@ class Keeping:
     def _is_used(self, status: Status) -> bool:
         """Whether the data is worth a copy. A visitor who only looks costs the keepers nothing."""
         is_shared = len({*status.voters, *status.learners, *status.configuration.tombstones}) > 1
+        is_shared |= EARLIER in self._node.admin.metadata  # Closing the old link waits for a copy.
         return self._invited_at > -inf or is_shared or self._node.state != self._empty
 
     def is_storing(self, status: Status) -> bool:

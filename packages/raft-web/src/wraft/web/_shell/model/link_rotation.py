@@ -4,7 +4,8 @@
    No command can follow that entry, so the initiator's state is final.
 2. It writes the new cluster's first journal from that state.
 3. It stops its member, carries over its pending changes, and opens the new link.
-4. If the old cluster was kept, it has the keepers replace their copies with a marker.
+4. If the old cluster was kept, it has the keepers replace their copies with a marker. If the new
+   one is kept too, they must store it first, or this device would have the only copy in between.
 
 This is also the only way to change the kind of the data, since the kind is part of the key. If too
 few devices are connected for step 1, a forced recovery comes first.
@@ -57,7 +58,7 @@ EARLIER: Final = "link/earlier"
 _MAX_EARLIER: Final = 8
 _ATTEMPTS: Final = 5
 _TIMEOUT: Final = 10.0
-"""Seconds to wait for other devices."""
+"""Seconds to wait for other members."""
 _CLOSE_TIMEOUT: Final = 3.0  # seconds
 _SETTLE_DELAY: Final = 0.3
 """Seconds. Long enough for a member to persist its commit index, and for a leader to send it."""
@@ -136,6 +137,7 @@ class LinkRotation:
         self._moved_to = store.moved_to
         self._earlier = b""
         self._next_attempt = 0.0
+        self._overdue_at = time.monotonic() + _TIMEOUT
         self._adopted: set[str] = set()  # keys, in case a full browser cannot store `adopted_by`
         self.kind = store.kind
         """The kind of the link that is being made."""
@@ -181,8 +183,9 @@ class LinkRotation:
 
     @property
     def awaits_keepers(self) -> bool:
-        """Whether step 4 has failed, and will be retried."""
-        return bool(self.notes.old_keys and self._next_attempt)
+        """Whether step 4 has failed or is overdue."""
+        is_late = self._next_attempt or time.monotonic() >= self._overdue_at
+        return bool(self.notes.old_keys and is_late)
 
     def is_private_change(self, kind: Kind) -> bool:
         """Whether a link of this kind changes the kind, and affects nobody else."""
@@ -428,8 +431,15 @@ class LinkRotation:
         if kind := self.notes.next_kind:
             self.note(next_kind=None)
             self.make(kind)
-        if self.notes.old_keys and time.monotonic() >= self._next_attempt:
+        if self.notes.old_keys and time.monotonic() >= self._next_attempt and self._is_stored():
             self._start("keepers", self._tell_keepers)
+
+    def _is_stored(self) -> bool:
+        """Whether this cluster is stored wherever its kind requires."""
+        if self._keepers is None or self._store.kind is Kind.DEVICES:
+            return True
+        status = self._node.status()
+        return status.configuration.settled and any(map(is_keeper, status.voters))
 
     async def _tell_keepers(self) -> None:
         for key in list(self.notes.old_keys):
