@@ -466,6 +466,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "",
     ),
     Mutant(
+        "the keeper deletes the old copy before it has the new one",
+        "test_the_old_copy_stays_until_the_keeper_has_the_new_one",
+        "web/_shell/model/link_rotation.py",
+        " and self._is_stored():",
+        ":",
+    ),
+    Mutant(
         "pending changes stay at the old link",
         "test_only_the_founder_gets_the_new_link_and_the_others_read_why",
         "web/_shell/model/link_rotation.py",

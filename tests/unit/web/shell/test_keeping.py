@@ -107,25 +107,38 @@ async def test_new_links_and_restored_versions_keep_their_kind(
     assert kind_of(parse_invitation(location.hash)) is kind
 
 
+@pytest.mark.parametrize("remedy", ["more space", "two changes of kind"])
 async def test_the_old_copy_stays_until_the_keeper_has_the_new_one(
-    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch
+    devices: Devices, keeper: TappedKeeper, monkeypatch: pytest.MonkeyPatch, remedy: str
 ) -> None:
-    await keeper.restart(limits=replace(LIMITS, address_copies=1))
+    await keeper.restart(limits=replace(LIMITS, total_bytes=110_000))  # one copy
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
     await is_saved_on_server(ann)
     make_link(ann)
     await ann.until(devices.tasks[ann].done)
     with monkeypatch.context() as patch:
-        patch.setattr(link_rotation, "_TIMEOUT", 0.05)
+        patch.setattr(link_rotation, "_TIMEOUT", 0)
         await devices.restarts(ann)
-        await ann.shows("old-link-open", "The server has not followed the new link yet.")
+    keeping = ann.session.keeping
+    assert keeping is not None
+    await ann.until(
+        lambda: bool(keeping.transport.keepers[0].error or ann.app.member.status.keepers)
+    )
     (old,) = await look_at(NativeKeeperTransport(devices.key, keeper.url))
     assert old.keeper_id is not None
+    await ann.shows("old-link-open", "The server has not followed the new link yet.")
 
-    await keeper.restart(limits=LIMITS)
-    await devices.reload(ann)
+    if remedy == "more space":
+        await keeper.restart(limits=LIMITS)
+        await devices.reload(ann)
+    else:
+        await ann.click("change-kind")
+        await devices.restarts(ann)
+        await ann.click("change-kind", "make-link")
+        await devices.restarts(ann)
     await is_replaced_on_server(ann, devices.key, keeper)
+    await has_total(ann, 7)
 
 
 async def test_an_empty_list_is_replaced_on_the_server_too(
