@@ -537,8 +537,13 @@ class Story:
             if page.find(button):
                 await person.press(button, "confirm")
                 return
-        if not is_patient and page.find("new-cluster-options"):
+        if is_patient:
+            return
+        waits_for_devices = "Nobody else is connected" in page.text_of("saving")
+        if page.find("new-cluster-options"):
             await person.press("new-cluster-options", "force-new-cluster", "confirm")
+        elif waits_for_devices and not await self._is_stored(person.key):
+            await person.do_force(0)  # Only the menu offers it within the first ten minutes.
 
     async def _decide(self, *, is_patient: bool) -> None:
         """Let one person make a decision that the group must agree on."""
