@@ -15,8 +15,10 @@ from typing import (
     ClassVar,
     Generic,
     Literal,
+    NamedTuple,
     TypeVar,
     Union,
+    cast,
     get_args,
     get_origin,
     get_type_hints,
@@ -239,6 +241,13 @@ def record_case(shape: Shape, *, as_base: bool = False) -> Case:
     return Case(Kind(cls.__base__ if as_base else cls, st.none(), False), shape.fill(cls(1), 1))
 
 
+def default_case() -> Case:
+    """The argument equals the default, but a copy of the default lacks one of its attributes."""
+    inner, named_tuple = record_case(Shape({}, note="attribute")), cast("Any", NamedTuple)
+    row = named_tuple("Row", [("value", inner.kind.annotation)])
+    return Case(Kind(row, st.none(), False), row(inner.value), defaults=(row(inner.value),))
+
+
 TUESDAY = datetime(2030, 1, 1, 10, tzinfo=timezone(timedelta(hours=11)))
 
 
@@ -249,6 +258,7 @@ TUESDAY = datetime(2030, 1, 1, 10, tzinfo=timezone(timedelta(hours=11)))
 @example(case=Case(Kind(datetime, st.none(), False), TUESDAY))
 @example(case=Case(Kind(list[list[int]], st.none(), False), [[1]] * 2))
 @example(case=Case(Kind(float, st.none()), -0.0, defaults=(0.0,)))
+@example(case=default_case())
 @example(case=Case(Kind(int, st.none()), 1, state=Shape(note="undecorated")))
 def test_a_value_arrives_unchanged_or_is_rejected(route: Any, case: Case) -> None:
     try:

@@ -440,7 +440,10 @@ def _is_same(value: object, default: object) -> bool:
     if type(value) in (str, int, bool) or type(value) is not type(default):
         kinds = type(value), type(default)
         return (kinds[0] is kinds[1] or is_exact_number(*kinds)) and value == default
-    return repr(value) == repr(default) and not find_difference(value, default, "")
+    if repr(value) != repr(default):
+        return False
+    received = default if is_hashable(default) else copy_of(default)  # as in `call_type`
+    return not find_difference(value, received, "")
 
 
 def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
