@@ -33,6 +33,7 @@ class End:
         self.sctp._remote_port = 5000
         self.sctp._ssthresh = 2**30
         sctp: Any = self.sctp
+        sctp._remote_rwnd = 2**20  # from the handshake, since aiortc 1.18.1
         set_state = getattr(sctp, "_set_association_state", None) or sctp._set_state  # aiortc 1.16
         set_state(type(sctp._association_state).ESTABLISHED)
         self.sent: list[bytes] = []

@@ -92,12 +92,12 @@ class CorrectedAssociation(RTCSctpTransport):
 
     def _mark_received(self, tsn: int) -> bool:
         is_duplicate: bool = super()._mark_received(tsn)
-        # aiortc sorts the chunks that came out of order by TSN. But a TSN starts again at 0 after
-        # the highest one (RFC 1982), and then aiortc never acknowledges them.
-        last = self._last_received_tsn
+        # Before 1.18.1, aiortc sorts the chunks that came out of order by TSN. But a TSN starts
+        # again at 0 after the highest one (RFC 1982), and then aiortc never acknowledges them.
+        last, misordered = self._last_received_tsn, getattr(self, "_sack_misordered", None)
         assert last is not None, "the handshake has set it"
-        while (tsn := (last + 1) % SCTP_TSN_MODULO) in self._sack_misordered:
-            self._sack_misordered.remove(tsn)
+        while misordered and (tsn := (last + 1) % SCTP_TSN_MODULO) in misordered:
+            misordered.remove(tsn)
             last = self._last_received_tsn = tsn
         return is_duplicate
 
