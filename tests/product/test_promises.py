@@ -16,7 +16,7 @@ pytestmark = pytest.mark.timeout(900)
 REGRESSIONS = Path(__file__).with_name("regressions.txt")
 
 BUGS = {
-    "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy():", "if True:"),
+    "nothing saved is lost": ("web/_shell/ui/menu.py", "if self._keep_copy() and", "if"),
     "nothing typed vanishes": (
         "web/_shell/storage/cluster_store.py",
         "return found.items()",

@@ -39,9 +39,12 @@ def test_windows_continue_without_a_change_that_recurses_also_while_one_is_close
     expect(other.by_id("restored")).to_be_visible()
     expect(other.by_id("problem")).to_be_hidden()  # Its advice to reload no longer applies.
     other.by_id("rejoin").click()  # A removed device never joins again unasked.
+    expect(other.by_id("question-text")).to_contain_text("cannot read all of it")
+    other.by_id("confirm").click()
     expect(one.by_id("total")).to_have_text("2")
     closed.open(cluster.fragment)
     closed.by_id("rejoin").click()
+    closed.by_id("confirm").click()
     for window in windows:
         window.expect_fault_tolerance()
         expect(window.by_id("total")).to_have_text("2")

@@ -437,6 +437,23 @@ async def test_a_clone_that_is_killed_at_any_moment_keeps_its_state(
         assert (offered(ann) if is_set_aside else ann.app.member.state.total) == 7
 
 
+async def test_a_page_that_cannot_read_its_journal_rejoins_only_after_a_yes(
+    devices: Devices,
+) -> None:
+    (ann,) = await meet(devices, 1)
+    await settle(ann, 1)
+    with patch.object(CounterApp, "make_state", Unable):
+        await devices.reload(ann)
+        await ann.until(lambda: ann.session.node.status().state.error is not None)
+        ann.session.menu.rejoin()
+        ann.page.click("cancel")
+        ann.session.node._started().on_superseded()
+        await ann.shows("problem", "a copy of it was used in another place")
+        assert ann.runner._after_stop is None
+    await devices.reload(ann)
+    assert offered(ann) == 7
+
+
 async def test_the_journal_of_a_clone_stays_until_the_app_can_read_it(devices: Devices) -> None:
     (ann,) = await meet(devices, 1)
     await settle(ann, 1)

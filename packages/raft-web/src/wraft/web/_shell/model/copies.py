@@ -31,6 +31,7 @@ from wraft.web._shell.storage.cluster_store import (
     ClusterStore,
     delete_cluster,
     has_data,
+    is_partly_unreadable,
 )
 from wraft.web._shell.storage.data_file import decode_file, encode_file
 
@@ -114,7 +115,8 @@ class Copies:
         def on_status(status: Status) -> None:
             nonlocal was_unreadable
             # The journal of a clone never starts again. If its state is not kept, the user decides.
-            if status.stopped_by(Superseded) and self.keep(lambda: node.salvage()[0], "cloned"):
+            may_rejoin = status.stopped_by(Superseded) and not is_partly_unreadable(status)
+            if may_rejoin and self.keep(lambda: node.salvage()[0], "cloned"):
                 rejoin()
             # A snapshot that cannot be read has replaced the journal. Only memory has the state.
             is_unreadable = status.state.error is not None and not status.applied_index
@@ -165,11 +167,13 @@ class Copies:
                 fits = False
             elif old.moved_to == self.store.key:  # A mere visit must not take it away.
                 old.area.removeItem(item)
-        if self.missing and (contents := await old.salvage(self._make_state(), closer)):
-            reason = "forked-journal" if is_fork else "replaced-journal"
-            fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
-        self._compared_at = 0
-        self._changed()
+        try:
+            if self.missing and (contents := await old.salvage(self._make_state(), closer)):
+                reason = "forked-journal" if is_fork else "replaced-journal"
+                fits &= self._store_version(encode_file(old.app, contents, old.kind), reason)
+        finally:
+            self._compared_at = 0
+            self._changed()
         return fits
 
     def keep_corrupt(self, contents: Contents) -> None:

@@ -269,8 +269,7 @@ class Presenter:
             is_borrowed=room.borrowed is not None,
             has_pending=any(change.error is None for change in room.changes),
             is_slow=room.pending.is_slow,
-            is_outdated=bool(status.state.error or unreadable)
-            and not status.recovery.removed_by_recovery,
+            is_outdated=bool(status.state.error or unreadable),
             lacks_release=bool(status.state.missing_release)
             or isinstance(unreadable, MissingRelease),
             update=document.update,

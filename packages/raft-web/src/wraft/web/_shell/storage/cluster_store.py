@@ -24,7 +24,7 @@ import msgspec
 from msgspec.structs import replace
 
 from wraft.core import Node, OperationRefused, Status, StorageError
-from wraft.core.errors import JournalDamaged, StorageFull, Superseded
+from wraft.core.errors import JournalDamaged, StorageFull, Superseded, UnsupportedVersion
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
 from wraft.core.unstable import CLOSED, Contents
@@ -79,6 +79,11 @@ def has_data(status: Status) -> bool:
     """
     is_member = status.node_id in {*status.voters, *status.learners}
     return is_member and status.applied_index >= status.configuration.index
+
+
+def is_partly_unreadable(status: Status) -> bool:
+    """Whether this page cannot apply all of the journal, so that a copy would lack changes."""
+    return bool(status.state.error) and not status.comparison.replay_differs
 
 
 class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -156,8 +161,10 @@ class ClusterStore:
                 with suppress(OperationRefused):  # It was not a member. The copy may raise too.
                     await force_new_cluster(copy, member, others_are_lost=True)
                 node = await stack.enter_async_context(new_node(storage=copy))
-                if (status := node.status()).state.error and not status.comparison.replay_differs:
-                    raise  # The journal has more than this version of the app can read.
+                if is_partly_unreadable(node.status()):
+                    raise
+            if (state := node.status().state).missing_release:
+                raise UnsupportedVersion(state.error)
             closer = node.admin.metadata.get(CLOSED)
             is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
             return None if is_continued else node.salvage()[0]

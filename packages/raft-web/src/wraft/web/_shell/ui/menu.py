@@ -12,6 +12,7 @@ from wraft.core.unstable import describe_fault_tolerance, term_text
 from wraft.transport.common import Durability
 from wraft.web import html as h
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
+from wraft.web._shell.storage.cluster_store import is_partly_unreadable
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.bar import Actions
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
@@ -36,6 +37,9 @@ _REJOIN: Final = Question(
     ),
     confirm="Delete and join",
     cancel="Keep the copy",
+)
+_REJOIN_UNREADABLE: Final = _REJOIN._replace(
+    lines=("This page cannot read all of it, so changes may be lost. An update may fix that.",)
 )
 
 
@@ -189,10 +193,11 @@ class Menu:
 
     def rejoin(self) -> None:
         """Join as a new member, asking first if this device's copy cannot be preserved."""
-        if self._keep_copy():
+        question = _REJOIN_UNREADABLE if is_partly_unreadable(self._node.status()) else _REJOIN
+        if self._keep_copy() and question is _REJOIN:
             self._restart(AfterStop.REJOIN)
         else:
-            self._ask(_REJOIN, partial(self._restart, AfterStop.REJOIN))
+            self._ask(question, partial(self._restart, AfterStop.REJOIN))
 
     def _ask(self, question: Question, on_confirm: Callable[[], object]) -> None:
         lines = [self._with_names(line) for line in question.lines]

@@ -298,11 +298,11 @@ def _replaced_notice(facts: Facts) -> str:
 
 
 def _outdated_notice(facts: Facts) -> str:
-    if not facts.is_outdated:
+    is_stuck = bool(facts.status.state.stuck_entry)
+    if not facts.is_outdated or (is_stuck and facts.status.recovery.removed_by_recovery):
         return ""
     if facts.status.comparison.replay_differs:
         return _mismatch_notice(facts.status)
-    is_stuck = bool(facts.status.state.stuck_entry)
     return outdated_notice(facts.update, lacks_release=facts.lacks_release, is_stuck=is_stuck)
 
 
