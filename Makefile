@@ -59,13 +59,18 @@ build_site = rm -f $(2)/*/releases.json && $(BIN)/wraft web build $(1) --out $(2
 ##@ Try it
 
 .PHONY: demo
-demo: python npm ## build and serve the demo, a todo list shared by three browser windows (PORT=8000)
-	@echo "== Building the site into build/site"
-	@$(call build_site,$(APPS),build/site) --no-brotli
-	@exec $(BIN)/wraft web serve build/site --keep build/kept $(if $(PORT),--port $(PORT))
+demo: site-tools ## build and serve the demo: Raft between three browser windows (PORT=8000)
+	@echo "== Building the site into build/demo"
+	@$(call build_site,$(APPS),build/demo) --demo --local
+	@$(MAKE) visualization SITE=build/demo
+	@exec $(BIN)/wraft web serve build/demo --keep build/kept $(if $(PORT),--port $(PORT))
+
+.PHONY: visualization
+visualization: site-tools ## add the visualization to a site that is already built (SITE=site)
+	@$(BIN)/python -m tools.visualization $(or $(SITE),site)/visualization
 
 .PHONY: lan
-lan: python npm ## serve the demo to other devices on the local network (ADDRESS=, PORT=8443, APPS=)
+lan: site-tools ## serve the apps to other devices on the local network (ADDRESS=, PORT=8443, APPS=)
 	@tools/prepare.sh caddy
 	@$(call build_site,$(APPS),build/site)
 	@exec $(BIN)/python -m tools.lan build/site build/lan $(ADDRESS:%=--address %) $(PORT:%=--port %)
@@ -221,12 +226,16 @@ bench: python npm $(if $(filter servers,$(NAME)),servers,$(if $(filter members w
 
 ##@ Maintain
 
+LOCK_OPTIONS := --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate \
+    --custom-compile-command "make lock"
+
 .PHONY: lock
 lock: python ## update the lock files for Python, npm and each page
 	@echo "== Locking the Python packages"
 	@$(BIN)/uv pip compile --quiet --upgrade requirements/dev.in --output-file requirements/dev.txt \
-	    --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate \
-	    --custom-compile-command "make lock"
+	    $(LOCK_OPTIONS)
+	@$(BIN)/uv pip compile --quiet requirements/demo.in --output-file requirements/demo.txt \
+	    --constraint requirements/dev.txt $(LOCK_OPTIONS)
 	@echo "== Locking the npm packages"
 	@npm install --package-lock-only
 	@cd packages/raft-web/src/wraft/web/_tools/builder/npm && \
@@ -260,9 +269,13 @@ clean: ## remove build, node_modules and .venv
 # ----------------------------------------------------------------------------------------- installation
 # Each step leaves a stamp file, and runs again only when its prerequisites change.
 
-.PHONY: python npm chromium browser relays hosts servers
-python: .venv/packages-installed ## install all packages and the development dependencies into .venv
-npm: node_modules/.package-lock.json
+.PHONY: site-tools python npm chromium browser relays hosts servers
+# Only what building and serving a site needs. Debian packages come first, because apt cannot run twice.
+site-tools: .venv/made
+	@tools/prepare.sh npm
+	@$(MAKE) --silent --jobs 2 .venv/packages-installed node_modules/.demo-installed
+python: .venv/packages-installed .venv/dev-installed ## install all packages and the development dependencies into .venv
+npm: node_modules/.dev-installed
 chromium: python
 	@tools/prepare.sh chromium
 browser: python
@@ -278,18 +291,31 @@ servers:
 	@tools/prepare.sh venv
 	@touch $@
 
-.venv/lock-installed: requirements/dev.txt .venv/made
-	@echo "== Installing the locked Python packages"
-	@$(BIN)/pip install --quiet --no-compile --require-hashes --no-deps -r requirements/dev.txt
+PIP_INSTALL := $(BIN)/pip install --quiet --no-compile --require-hashes --no-deps
+
+.venv/demo-installed: requirements/demo.txt .venv/made
+	@echo "== Installing the locked Python packages that build and serve a site"
+	@$(PIP_INSTALL) -r $<
 	@touch $@
 
-.venv/packages-installed: .venv/lock-installed $(PROJECTS:%=%/pyproject.toml)
+.venv/dev-installed: requirements/dev.txt .venv/demo-installed
+	@echo "== Installing the locked Python packages for development"
+	@$(PIP_INSTALL) -r $<
+	@touch $@
+
+.venv/packages-installed: .venv/demo-installed $(PROJECTS:%=%/pyproject.toml)
 	@echo "== Installing our own packages: $(notdir $(PROJECTS))"
 	@$(BIN)/uv pip install --python $(BIN)/python --quiet --no-deps --no-build-isolation $(PROJECTS:%=-e ./%)
 	@touch $@
 
-node_modules/.package-lock.json: package-lock.json package.json .npmrc
+# `npm ci` empties node_modules first, so it also removes the other stamp.
+node_modules/.demo-installed: package-lock.json package.json .npmrc
+	@echo "== Installing the locked npm packages that pages use"
+	@npm ci --no-progress --loglevel=error --omit=dev
+	@touch $@
+
+node_modules/.dev-installed: package-lock.json package.json .npmrc
 	@tools/prepare.sh npm
 	@echo "== Installing the locked npm packages"
 	@npm ci --no-progress --loglevel=error
-	@touch $@
+	@touch $@ node_modules/.demo-installed

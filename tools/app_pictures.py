@@ -3,9 +3,11 @@
 import io
 
 from PIL import Image
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, expect, sync_playwright
 
-from tools.animation import TIMEOUT, stage
+from tools.animation import TIMEOUT
+from tools.harness.browsers import launch_options
+from tools.harness.demo import serve
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
@@ -39,12 +41,16 @@ APPS = {"todo": (fill_todo, 480), "booking": (fill_booking, 440), "bench": (None
 def main() -> None:
     """Build the site, use each app, and write its picture beside its `pyproject.toml`."""
     expect.set_options(timeout=TIMEOUT)
-    with stage(build_site(ROOT / "build/site", *(f"apps/{name}" for name in APPS))) as scene:
-        address = scene.addresses["Ann"]
+    site = build_site(ROOT / "build/site", *(f"apps/{name}" for name in APPS))
+    with (
+        serve(site) as server,
+        sync_playwright() as playwright,
+        playwright.chromium.launch(**launch_options("chromium")) as browser,
+    ):
         for name, (fill, width) in APPS.items():
-            scene.addresses["Ann"] = address.replace("todo", name)
-            page = scene.open("Ann")
-            page.set_viewport_size({"width": width, "height": 2 * width})
+            page = browser.new_page(viewport={"width": width, "height": 2 * width})
+            page.goto(f"{server.url}{name}/")
+            expect(page.locator("html")).to_have_attribute("data-raft", "running")
             if fill is not None:
                 fill(page)
             page.evaluate("document.activeElement.blur()")

@@ -89,6 +89,13 @@ def build_all() -> Path:
     return build_site(ROOT / "build/test-site", *APPS)
 
 
+def build_demo() -> Path:
+    """Build a site with the demo's front page."""
+    return build_site(
+        ROOT / "build/test-demo", "apps/todo", "apps/booking", "apps/bench", is_demo=True
+    )
+
+
 @contextmanager
 def serve(folder: Path) -> Iterator[Site]:
     """Serve a built site during the block."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -16,10 +17,12 @@ from playwright.sync_api import Browser, BrowserContext, Playwright, expect
 from tests.browser.browsers import TIMEOUT
 from tests.browser.cluster.test_keepers import NO_DIRECT_PATH
 from tests.browser.cluster.window import Window
+from tests.browser.site import build_demo
 from tests.deploy.compose import compose_up
 from tests.deploy.conftest import HOSTS, deployed, new_setup
 from tests.deploy.web_servers import PATH, Setup
 from tools.harness.browsers import launch_options
+from tools.harness.demo import Demo
 from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.browser
@@ -149,3 +152,14 @@ def test_windows_of_three_hosts_form_a_cluster_behind_nginx(
         for window in windows:
             window.expect_fault_tolerance()
     assert [error for window in windows for error in window.errors] == []
+
+
+@pytest.mark.nightly
+def test_a_site_with_three_hosts_can_offer_the_demo(tmp_path: Path, playwright: Playwright) -> None:
+    site = shutil.copytree(build_demo(), tmp_path / "site")
+    with deployed("caddy", site, tmp_path) as setup, chromium(playwright, setup.port) as browser:
+        demo = Demo(device(browser).new_page(), f"https://{HOSTS[1]}:{setup.port}/")
+        demo.expect_connected()
+        demo.windows[0].add("milk")
+        demo.windows[2].expect_saved("milk")
+        expect(demo.page.get_by_text("Stop the server")).to_have_count(0)

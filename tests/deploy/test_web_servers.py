@@ -75,7 +75,8 @@ def test_each_file_has_its_type_and_is_cached_as_long_as_it_may(
     assert response.getheader("Cache-Control") == caching
     assert response.getheader("X-Content-Type-Options") == "nosniff"
     assert response.getheader("Strict-Transport-Security") == "max-age=31536000"
-    assert response.getheader("Content-Security-Policy") == "frame-ancestors 'self'"
+    policy = response.getheader("Content-Security-Policy", "").replace(f":{served.port}", "")
+    assert policy.split() == ["frame-ancestors", "'self'", *HOSTS]
 
 
 def test_hidden_files_and_metrics_are_not_served(served: Setup) -> None:

@@ -17,7 +17,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PROJECTS = sorted(
     path.parent for glob in ("packages", "apps") for path in ROOT.glob(f"{glob}/*/pyproject.toml")
 )
-LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json"]
+LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json", ROOT / "requirements/demo.txt"]
 LOCKS += sorted(ROOT.glob("benchmarks/*/*/package-lock.json"))
 
 each_project = pytest.mark.parametrize("project", PROJECTS, ids=lambda path: path.name)
@@ -33,9 +33,9 @@ def name_of(project: Path) -> str:
 
 
 @cache
-def locked() -> dict[str, str]:
+def locked(lock: Path = LOCKS[0]) -> dict[str, str]:
     """Versions in the lock of the Python packages, by name."""
-    lines = LOCKS[0].read_text().splitlines()
+    lines = lock.read_text().splitlines()
     pins = [
         line.split(";")[0].strip(" \\") for line in lines if "==" in line and line[0] not in "# "
     ]
@@ -71,6 +71,10 @@ def test_the_lock_has_what_a_package_declares(project: Path) -> None:
             assert locked()[name] in requirement.specifier
         elif project.parent.name == "packages":  # They use each other's unstable modules.
             assert requirement.specifier == f"=={table['version']}"
+
+
+def test_the_demo_installs_the_versions_that_are_tested() -> None:
+    assert locked(ROOT / "requirements/demo.txt").items() <= locked().items()
 
 
 def test_npm_packages_are_pinned() -> None:

@@ -20,16 +20,18 @@ from wraft.web._tools.builder.serve import Site
 HOST = "127.0.0.1"
 
 
-def build_site(out: Path, *apps: str, is_local: bool = True) -> Path:
+def build_site(out: Path, *apps: str, is_local: bool = True, is_demo: bool = False) -> Path:
     """Build a site with `wraft web build`, as users do; return `out`.
 
     :param apps: folders of apps, relative to the repository
     :param is_local: with `--local`: each page starts from a snapshot, as at a later visit
+    :param is_demo: with `--demo`
     :raises subprocess.CalledProcessError: the build failed; the builder has printed why
     """
     program = str(Path(sys.executable).with_name("wraft"))
     command = [program, "web", "build", *apps, "--out", str(out)]
     command += ["--local"] if is_local else []
+    command += ["--demo"] if is_demo else []
     out.parent.mkdir(parents=True, exist_ok=True)
     # One build at a time: two that start without a snapshot make two, and the second build deletes
     # the files of the first one while that is served.

@@ -24,28 +24,18 @@ from tests.browser.site import Site
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
 from wraft.web._tools.builder.inspection import release_app
+from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.project import read_app
 
 pytestmark = pytest.mark.nightly
 
 PROGRAM = Path(sys.executable).with_name("wraft")
-START_OVER_DURING_RELOADS = """() => {
-    for (const { frame } of windows) outdated.add(frame.contentWindow);
-    reloadNext();
-    document.querySelector("#start-over").click();
-    return outdated.size;
-}"""
-
 STORED_NAMES = "async () => JSON.stringify([localStorage, await indexedDB.databases()])"
-OUTDATED_WHILE_RELOADING = """() => {
-    const source = windows[0].frame.contentWindow;
-    const tell = (data) => dispatchEvent(new MessageEvent("message", { data, source }));
-    tell({ outdated: true });
-    reloadNext();
-    tell({ outdated: true });
-    tell({ screen: "running" });
-    return reloading === source;
-}"""
+COUNTS_RELOADS = """<body>0<script>
+    let count = 0;
+    onmessage = ({ data }) => data.kind === "reload" && (document.body.textContent = ++count);
+    document.currentScript.remove();
+</script>"""
 
 
 class App:
@@ -116,7 +106,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     context: BrowserContext, app: App
 ) -> None:
     page = context.new_page()
-    page.goto(app.url.replace("wraft-web.localhost", "localhost"))
+    page.goto(app.url.replace("window0.wraft-web.localhost", "localhost"))
     first, last = window(page, 0), window(page, 2)
     add(first, "milk")
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
@@ -142,25 +132,54 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     expect(alert).to_be_hidden()
 
 
-def test_after_a_start_with_empty_data_no_window_waits_for_a_reload(
-    context: BrowserContext, site: Site
-) -> None:
+@pytest.fixture
+def counting(context: BrowserContext, site: Site) -> Page:
+    """The page with three windows, each of which only shows how often it was told to reload."""
     file = resources.files("wraft.web._tools.development") / "windows.html"
-    site.add("/windows.html", file.read_bytes())
+    site.add("/windows.html", file.read_text().replace("{{name}}", "counting"))
+    for name in "windows.css", "windows.mjs":
+        site.add(f"/dev/{name}", static_part(name))
     page = context.new_page()
+    page.route(
+        re.compile("/counting/"),
+        lambda route: route.fulfill(body=COUNTS_RELOADS, content_type="text/html"),
+    )
     page.goto(f"{site.origins[0]}/windows.html")
-    assert page.evaluate(START_OVER_DURING_RELOADS) == 0
+    expect_reloads(page, 0, 0, 0)
+    return page
 
 
-def test_two_quick_changes_do_not_reload_a_window_just_after_it_has_started(
-    context: BrowserContext, site: Site
-) -> None:
+def tell(page: Page, number: int, **message: str) -> None:
+    window(page, number).locator("body").evaluate(
+        "(_, data) => parent.postMessage(data, '*')", message
+    )
+
+
+def expect_reloads(page: Page, *counts: int) -> None:
+    for number, count in reversed(list(enumerate(counts))):
+        expect(window(page, number).locator("body")).to_have_text(str(count))
+
+
+def test_after_a_start_with_empty_data_no_window_waits_for_a_reload(counting: Page) -> None:
+    tell(counting, 0, kind="outdated")
+    expect_reloads(counting, 1, 0, 0)
+    tell(counting, 1, kind="outdated")
+    counting.locator("#start-over").click()
+    expect_reloads(counting, 0, 0, 0)
+    tell(counting, 2, kind="outdated")
+    expect_reloads(counting, 0, 0, 1)
+
+
+def test_two_quick_changes_do_not_reload_a_window_just_after_it_has_started(counting: Page) -> None:
     """Saving a file can be two changes. The second reload would swallow the user's first click."""
-    file = resources.files("wraft.web._tools.development") / "windows.html"
-    site.add("/windows.html", file.read_bytes())
-    page = context.new_page()
-    page.goto(f"{site.origins[0]}/windows.html")
-    assert not page.evaluate(OUTDATED_WHILE_RELOADING)
+    tell(counting, 0, kind="outdated")
+    expect_reloads(counting, 1, 0, 0)
+    tell(counting, 1, kind="outdated")
+    tell(counting, 0, kind="outdated")
+    expect(window(counting, 0).locator("body")).to_have_text("2")
+    expect_reloads(counting, 2, 0, 0)
+    tell(counting, 0, kind="screen", screen="running")
+    expect_reloads(counting, 2, 1, 0)
 
 
 def test_a_start_with_empty_data_reaches_a_window_that_is_reloading(

@@ -53,6 +53,7 @@ class BenchPage:
         self._form = RunForm(self._start, self._runner.stop)
         self._faults = Faults(room, lambda member: self._members().name(member), self._leave)
         self._charts, self._recent_writes = RunCharts(self._run), RecentWrites()
+        self._starts_when_complete = room.route == "/run"
         self._drawing, self._shows_raw_state = True, False
         self._automation = Automation(self._runner, lambda on: setattr(self, "_drawing", on))
         self._root = Root(root, self._view, refresh=self.refresh, report=room.report)
@@ -73,6 +74,9 @@ class BenchPage:
     def _update(self, tick: int) -> None:
         now = asyncio.get_running_loop().time()
         visible = self._drawing and not document.hidden
+        if self._starts_when_complete and not missing_members(self._room.status):
+            self._starts_when_complete = False
+            self._form.start()
         self._run.update()
         self._recent_writes.add(now, self._room.state.writes)
         self._reporter.update(now, visible=visible)

@@ -19,7 +19,7 @@ from websockets.http11 import Request
 
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
-from tools.harness.site import serve_folder
+from tools.harness.site import serve_folder, serve_in_thread
 from wraft import introducer
 from wraft.cli import main
 from wraft.web._tools.builder.serve import IMMUTABLE, REVALIDATE, Site, free_port
@@ -102,6 +102,13 @@ def test_no_other_origin_can_frame_a_page(port: int) -> None:
     """A sibling subdomain is same-site, so its frame would get the stored lists."""
     response, _ = ask(port, "/todo/")
     assert response.headers["Content-Security-Policy"] == "frame-ancestors 'self'"
+
+
+def test_the_hosts_of_a_site_can_frame_each_other(site: Path) -> None:
+    with serve_in_thread(Site(site, {}, ["a.example.org", "b.example.org:8443"])) as port:
+        response, _ = ask(port, "/todo/", Host="evil.example:8000")
+    policy = "frame-ancestors 'self' a.example.org:8000 b.example.org:8443"
+    assert response.headers["Content-Security-Policy"] == policy
 
 
 def test_no_other_origin_can_load_a_file(port: int) -> None:
@@ -291,10 +298,10 @@ def command(site: Path, *options: str, end: int = signal.SIGTERM) -> Iterator[tu
 async def test_on_this_machine_pages_find_three_hosts_and_the_keeper(site: Path) -> None:
     options = ("--keep", str(site.parent / "kept"), "--log-level", "debug", "--log-clients")
     with command(site, *options, end=signal.SIGINT) as (port, link):
-        assert link == f"http://wraft0.localhost:{port}/"
+        assert link == f"http://a.wraft.localhost:{port}/"
         assert json.loads(ask(port, "/site.json")[1]) == {
             "introducer": "/v1",
-            "hosts": [f"wraft{number}.localhost" for number in range(3)],
+            "hosts": [f"{name}.wraft.localhost" for name in "abc"],
             "keepers": ["/keeper/v1"],
         }
         async with KeeperClient(port) as ann:

@@ -57,9 +57,10 @@ def test_a_foreign_host_gets_nothing(port: int, host: str) -> None:
     assert ask(port, "/v1", Host=host, **UPGRADE)[0].status == 403
 
 
-def test_only_the_page_with_three_windows_can_frame_the_app(port: int) -> None:
+def test_only_the_hosts_of_the_three_windows_can_frame_the_app(port: int) -> None:
     response, _ = ask(port, "/groceries/", Host=f"window0.wraft-web.localhost:{port}")
-    policy = f"frame-ancestors 'self' http://wraft-web.localhost:{port}"
+    hosts = " ".join(f"window{number}.wraft-web.localhost:{port}" for number in range(3))
+    policy = f"frame-ancestors 'self' {hosts}"
     assert response.headers["Content-Security-Policy"] == policy
 
 

@@ -81,7 +81,7 @@ class RunForm:
         return h.form(
             h.fieldset(settings, disabled=running, aria_label="Settings"),
             action,
-            on_submit=lambda **_: self._stop() if running else self._submit(),
+            on_submit=lambda **_: self._stop() if running else self.start(),
         )
 
     @h.memo
@@ -123,7 +123,8 @@ class RunForm:
     def _set(self, name: str, text: str) -> None:
         self._texts[name] = text
 
-    def _submit(self) -> None:
+    def start(self) -> None:
+        """Start a run with the current settings, or show which of them is invalid."""
         plan, errors = read_form(self._texts)
         self._submissions += 1
         self._focused = next(iter(errors), "")

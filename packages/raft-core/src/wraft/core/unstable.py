@@ -13,6 +13,7 @@ from wraft.core._checks import (
 )
 from wraft.core._clients import ClientPort, Latch, NodeThread, active_gevent, call_cancellable
 from wraft.core._consensus import log
+from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._driver.proposals import Proposals
@@ -76,7 +77,7 @@ if TYPE_CHECKING:
         KeeperState,
         is_removed,
     )
-    from wraft.core._node import finish
+    from wraft.core._node import finish, latest_entries
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.copying import copy_of
@@ -120,7 +121,7 @@ else:
             "MAX_FETCH_BYTES",
             "is_removed",
         ],
-        "_node": ["finish"],
+        "_node": ["finish", "latest_entries"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.copying": ["copy_of"],

@@ -128,6 +128,12 @@ def release(
 )
 @option("--no-brotli", "use only gzip: the first build is faster, but the download is larger")
 @option(
+    "--demo",
+    "replace the front page with one that shows Raft between three todo windows; "
+    "the site needs three host names",
+    "is_demo",
+)
+@option(
     "--hosts HOST ...",
     "the hosts that serve the site, each with an optional port. A browser can run one "
     "member per host, and the page links to each of them",

@@ -6,16 +6,18 @@ import importlib
 import logging
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 import msgspec
 from js import history, location, window
 
-from wraft.core import InvalidConfig
+from wraft.core import InvalidConfig, StorageError
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
 from wraft.transport.common import JsonDecoder
 from wraft.transport.common.unstable import LINK_QUERY
+from wraft.web._shell.hosts.parent_page import Instruction, ParentPage
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.model.identity import make_owner
 from wraft.web._shell.model.link_rotation import choose_kind
@@ -28,6 +30,7 @@ from wraft.web._shell.page.urls import (
     repair_link,
 )
 from wraft.web._shell.runtime.pyodide_event_loop import install
+from wraft.web._shell.storage.cluster_store import delete_cluster, last_bookmark
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.errors import STOPPED, error_screen, moved_screen
 from wraft.web._shell.ui.overview import Overview
@@ -48,7 +51,9 @@ def start(settings: str, ticker: Any, screens: Any) -> None:
     except msgspec.DecodeError as error:
         screens.showError(*error_screen(InvalidConfig(str(error)), ""))
         return
-    loop.use_ticker(ticker, window.document)
+    if known.is_demo:  # A keeper's relay would hide that the windows need no server.
+        known = msgspec.structs.replace(known, keepers=())
+    loop.use_ticker(ticker, window.document, is_framed=_is_framed())
     AppHost(Document(known, window, screens)).begin()
 
 
@@ -70,6 +75,34 @@ class AppHost:
         self._document.spawn(self._begin())
 
     async def _begin(self) -> None:
+        if self._settings.parent_page and _is_framed():
+            instruction = await ParentPage(self._document, self._tab).connect()
+            fragment = str(location.hash)
+            if self._settings.is_demo or not fragment or fragment.startswith("#/"):
+                await self._open_for_parent(instruction)
+            else:
+                await self._open_address()
+        elif self._settings.is_demo:
+            location.replace("..")
+        else:
+            await self._open_address()
+
+    async def _open_for_parent(self, instruction: Instruction) -> None:
+        """Open the cluster that the three windows share."""
+        known = instruction.key
+        if not (known or instruction.is_new):
+            last = last_bookmark(local_area(), self._settings.name)
+            known = last.key if last else ""
+        key = known or self._settings.new_key()
+        if self._settings.is_demo:  # It has no overview in which to delete its earlier clusters.
+            for old in self._tab.store(key).others():
+                with suppress(StorageError):  # Another tab still shows it.
+                    async with old.lock():
+                        await delete_cluster(old.area, old.browser, old.app, old.name)
+        _set_address(f"#{instruction.route}")
+        await self._enter(key, bootstrap=not known)
+
+    async def _open_address(self) -> None:
         text = repair_link(str(location.search), str(location.hash))
         if text is None:
             self._messages.show(
@@ -187,7 +220,7 @@ class AppHost:
             location.reload()
         elif fragment.key is not None:
             runner.set_route(fragment.route)
-        elif fragment.overview:
+        elif fragment.overview and not self._settings.is_demo:
             runner.stop()  # then `_run` shows the overview, without another start of Python
         elif fragment.invalid:
             _set_address(format_fragment(runner.store.key, runner.route))
@@ -203,6 +236,10 @@ class AppHost:
     def _on_page_show(self, event: Any) -> None:
         if event.persisted:  # restored from the back/forward cache, after its member had left
             location.reload()
+
+
+def _is_framed() -> bool:
+    return bool(window.parent != window)
 
 
 def _set_address(address: str) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Any, Final, Literal
 
 import msgspec
 
@@ -37,6 +37,7 @@ class Settings(msgspec.Struct, frozen=True):
     token_url: str = ""  # where the page gets tokens for the introducers; "" if they need none
     keepers: tuple[str, ...] = ()  # written like an introducer
     link: str = ""  # the invitation, with {key} in it; "" for the page's own address
+    parent_page: Literal["demo", "dev"] | None = None  # what may show this page as one of three
 
     def __post_init__(self) -> None:
         introducers = (self.introducer,) if isinstance(self.introducer, str) else self.introducer
@@ -64,6 +65,11 @@ class Settings(msgspec.Struct, frozen=True):
                 "of voters tolerates no more failures than one voter less"
             )
         self._check_keepers()
+
+    @property
+    def is_demo(self) -> bool:
+        """Whether this is one of the demo's windows, which ask nothing and invite nobody."""
+        return self.parent_page == "demo"
 
     def new_key(self, kind: Kind | None = None, durability: Durability | None = None) -> str:
         """Generate a key with the app's defaults. Without keepers, it is always devices-only."""

@@ -163,6 +163,11 @@ def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> dict[st
     return {host: _url(address, host, key) for host in normal if host != own}
 
 
+def is_own_origin(address: PageAddress, hosts: Sequence[str], origin: str) -> bool:
+    """Whether an origin is that of one of the site's hosts, which `other_links` describes."""
+    return any(origin == f"{address.protocol}//{_normal(address, host)}" for host in hosts)
+
+
 def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple[str, ...]:
     """The URLs of the site's introducers.
 

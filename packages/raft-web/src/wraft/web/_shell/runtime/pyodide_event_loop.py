@@ -64,16 +64,19 @@ class FastWebLoop(FastLoop, WebLoop):  # type: ignore[misc]  # Pyodide has no ty
         self._timer_id: Any = None
         self._document: Any = None
         self._ticker: Any = None
+        self._is_framed = False
         self._is_hidden = False  # a copy, because each timer needs it and JavaScript is slow to ask
         self._next_tick = math.inf
 
-    def use_ticker(self, ticker: Any, document: Any) -> None:
+    def use_ticker(self, ticker: Any, document: Any, *, is_framed: bool = False) -> None:
         """Keep timers accurate in a hidden window. Browsers throttle its timers, but not workers.
 
         :param ticker: the worker that runs `ticker.js`
         :param document: the page's, which knows whether it is hidden
+        :param is_framed: always use the ticker, because a frame that is scrolled out of view is
+            throttled without being told
         """
-        self._ticker, self._document = ticker, document
+        self._ticker, self._document, self._is_framed = ticker, document, is_framed
         ticker.onmessage = self._make_handler(create_proxy(self._on_tick))
         document.addEventListener("visibilitychange", create_proxy(self._on_visibility_change))
         self._on_visibility_change(None)
@@ -84,7 +87,7 @@ class FastWebLoop(FastLoop, WebLoop):  # type: ignore[misc]  # Pyodide has no ty
         self._request_tick()
 
     def _on_visibility_change(self, _event: Any) -> None:
-        self._is_hidden = self._document.hidden
+        self._is_hidden = self._is_framed or self._document.hidden
         self._request_tick()
 
     def _request_tick(self) -> None:

@@ -97,8 +97,8 @@ class Presenter:
             keep_copy=lambda: copies.keep(room.salvage, "replaced"),
             on_removed=partial(self.rotation.note, offers=True),
         )
-        self._has_versions = bool(document.settings.entry)
-        """False with `join`, whose page cannot open a restored version."""
+        self._has_versions = bool(document.settings.entry) and not document.settings.is_demo
+        """False with `join` and in the demo, whose pages cannot open a restored version."""
         self._last_status: Status | None = None
         self._searching = Stopwatch()
         self._borrowed: BorrowedState | None = None
@@ -203,7 +203,9 @@ class Presenter:
         if not document.is_hidden():
             self.room.pending.watch()  # for changes from before a reload
             is_cut_off = self.keeping is not None and self.keeping.is_out_of_reach(status)
-            self.menu.poll(status, would_fork=is_cut_off or bool(self.rotation.replacement(status)))
+            would_fork = is_cut_off or bool(self.rotation.replacement(status))
+            # In the demo, the missing windows are one click away.
+            self.menu.poll(status, would_fork=would_fork or document.settings.is_demo)
         facts = self._facts()
         if self.keeping is not None and facts.has_pending and not document.is_hidden():
             self.keeping.placement.poll(status)
@@ -311,6 +313,9 @@ class Presenter:
         # Without the app there is nothing to say about its data, unless this device has stopped.
         if screen.opening and facts.status.error is None:
             return None
+        banners = banners_view("Notices", screen.banners, self._actions())
+        if self.document.settings.is_demo:
+            return banners, bar_view(screen.saving, None)
         versions = button("Earlier versions…", "earlier-versions", self._copy_dialogs.open_dialog)
         entries = (
             h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
@@ -322,7 +327,7 @@ class Presenter:
         menu = self.menu.toggle(), self.menu.view(facts.status, entries, rows)
         invite = button("Invite", "invite", self.invitation.open, "plain primary")
         return (
-            banners_view("Notices", screen.banners, self._actions()),
+            banners,
             bar_view(screen.saving, menu, people.view(), not facts.replacement and invite),
             self.invitation.view(facts),
             self.new_link.view(),

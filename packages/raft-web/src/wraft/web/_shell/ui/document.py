@@ -248,6 +248,8 @@ class Document:
 
     def request_persistence(self) -> None:
         """Request persistent storage. Call this on a click, because the browser may prompt."""
+        if self.settings.is_demo:
+            return
         descriptor = self.js_object(name="persistent-storage")
         self.spawn(self.storage_manager.request_persistence(descriptor))
 

@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
 
+from wraft.web._tools.builder import WORKERS, concurrently
 from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.pyodide import Pyodide
 
@@ -239,7 +240,7 @@ def _compiled(pyodide: Pyodide) -> Path:
 
 
 def _compile(pyodide: Pyodide, jobs: Sequence[_Job]) -> None:
-    """Run all uncached jobs in one call, because Pyodide is slow to start."""
+    """Run the uncached jobs in a few processes, because Pyodide is slow to start."""
     missing = [job for job in jobs if not job.target.is_file()]
     if not missing:
         return
@@ -248,15 +249,28 @@ def _compile(pyodide: Pyodide, jobs: Sequence[_Job]) -> None:
     cache.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=cache) as scratch:
         partial = {job: Path(scratch, job.target.name) for job in missing}
-        given = [
-            {**job._asdict(), "source": str(job.source.resolve()), "target": str(result)}
-            for job, result in partial.items()
-        ]
-        pyodide.run("compile.mjs", given)
+
+        def run(share: Sequence[_Job]) -> None:
+            given = [
+                {**job._asdict(), "source": str(job.source.resolve()), "target": str(partial[job])}
+                for job in share
+            ]
+            pyodide.run("compile.mjs", given)
+
+        concurrently(run, _divide(missing))
         for job, result in partial.items():
             for earlier in cache.glob(f"{job.target.stem.rpartition('-')[0]}-*.zip"):
                 earlier.unlink()
             result.rename(job.target)
+
+
+def _divide(jobs: Sequence[_Job]) -> list[list[_Job]]:
+    """Divide jobs among the workers, in shares of about the same size."""
+    sizes = {job: job.source.stat().st_size for job in jobs}
+    shares: list[list[_Job]] = [[] for _ in jobs[:WORKERS]]
+    for job in sorted(jobs, key=sizes.__getitem__, reverse=True):
+        min(shares, key=lambda share: sum(sizes[one] for one in share)).append(job)
+    return shares
 
 
 def _trace(

@@ -33,6 +33,13 @@ PARTS = (
 )
 """The static files that all pages use."""
 
+DEMO_PARTS = ("demo.mjs", "framed.js", "windows.css", "windows.mjs")
+"""The static files that only the demo uses."""
+
+DEMO_APPS = {"todo": "demo-todo", "bench": "demo-bench"}
+"""The name of each app in the demo's windows. Browsers store data under an app's name, so these
+windows cannot open the visitor's own lists."""
+
 
 def static_part(name: str) -> bytes:
     """Read a file of the package's `_static` folder."""
@@ -84,6 +91,7 @@ def app_page(
         imports=_import_map(imports),
         config=_script(config),
         empty_view=empty_view,
+        attributes=" data-demo" if config.get("parent_page") == "demo" else "",
     )
 
 
@@ -107,6 +115,24 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         title=html.escape(title),
         static=html.escape(static),
         apps=entries,
+    )
+
+
+def demo_page(apps: Sequence[App], static: str) -> str:
+    """Return the front page that shows todo or bench in three windows, and links the other apps."""
+    links = "\n".join(
+        f'<a href="{html.escape(app.name)}/" title="{html.escape(app.description)}">'
+        f"The {html.escape(app.name)} app</a>"
+        for app in apps
+        if app.name not in DEMO_APPS
+    )
+    bench = '<a href="?bench" id="run-bench" data-if="todo">Run the benchmark</a>'
+    return _fill(
+        "demo.html",
+        policy=_policy({}, frames="*"),  # `site.json` can name any hosts without a new build.
+        static=html.escape(static),
+        bench=bench if any(app.name == "bench" for app in apps) else "",
+        apps=links,
     )
 
 
@@ -139,7 +165,9 @@ def service_worker(
     )
 
 
-def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
+def _policy(
+    imports: Mapping[str, str], trusted_origins: Sequence[str] = (), frames: str = ""
+) -> str:
     """Return the Content-Security-Policy: text that gets into a page's HTML cannot run or load.
 
     Pyodide needs `eval`. The MQTT client makes a worker from a blob, which only a script can start.
@@ -150,7 +178,7 @@ def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> 
         f"default-src {own} data: blob:; "
         f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' "
         f"'{_integrity(_import_map(imports).encode())}' '{_integrity(_guard().encode())}'; "
-        f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
+        f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {frames or own}; "
         f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
     )
 

@@ -36,6 +36,7 @@ REVALIDATE: Final = "no-cache"
 _VERSIONED: Final = re.compile(r"/(?:pyodide|packages|static)/[0-9a-f.]+/[^/]+$")
 _PUBLIC: Final = re.compile(r"(/[^./\\:][^/\\:]*)+")
 """A path that stays inside the folder, also on Windows, and has no hidden part such as `.env`."""
+_HOST_PORT: Final = re.compile(r":[0-9]+$")
 _PIECE_BYTES: Final = 16_384
 """Several must fit into the introducer's send buffer, or each waits for a delayed ACK."""
 _TYPES: Final = {  # The machine's own table may lack some.
@@ -56,21 +57,20 @@ class Site:
     """Serves the files in a folder, whose contents may change while it runs.
 
     :param files: in-memory files by path, which take precedence over those in the folder
-    :param hosts: replaces `hosts` in `site.json`, unless it is empty
+    :param hosts: replaces `hosts` in `site.json`, unless it is empty. Only these hosts may show
+        each other's pages in a frame
     :param has_keeper: add this server's keeper to `site.json` if that lists no keepers
-    :param parent: another origin that may show the pages in a frame
     """
 
     folder: Path
     files: Mapping[str, bytes]
     hosts: Sequence[str] = ()
     has_keeper: bool = False
-    parent: str = ""
 
     async def __call__(self, request: Request) -> AsyncGenerator[bytes, None]:
         """Yield the response in pieces."""
         status, headers, body = self._find(request)
-        headers["Content-Security-Policy"] = f"frame-ancestors 'self' {self.parent}".strip()
+        headers["Content-Security-Policy"] = self._frame_policy(request)
         with body:
             if status is not HTTPStatus.NOT_MODIFIED:
                 headers["Content-Length"] = str(body.seek(0, os.SEEK_END))
@@ -78,6 +78,13 @@ class Site:
             yield response_head(status, headers)
             while request.method == "GET" and (piece := body.read(_PIECE_BYTES)):
                 yield piece
+
+    def _frame_policy(self, request: Request) -> str:
+        """As in a page's links, a host without a port has that of the request."""
+        found = _HOST_PORT.search("".join(request.headers.get_all("Host")))
+        port = found[0] if found else ""
+        hosts = (host if _HOST_PORT.search(host) else host + port for host in self.hosts)
+        return " ".join(["frame-ancestors 'self'", *hosts])
 
     def _find(self, request: Request) -> tuple[HTTPStatus, dict[str, str], BinaryIO]:
         if request.method not in {"GET", "HEAD"}:
@@ -155,7 +162,8 @@ def response_head(status: HTTPStatus, headers: Mapping[str, str]) -> bytes:
 # --- the command ----------------------------------------------------------------------------------
 
 _PORT: Final = 8000
-_LOCAL_HOSTS: Final = ("wraft0.localhost", "wraft1.localhost", "wraft2.localhost")
+_LOCAL_HOSTS: Final = ("a.wraft.localhost", "b.wraft.localhost", "c.wraft.localhost")
+"""They are same-site, because a browser may deny storage to a frame from another site."""
 
 
 def free_port() -> int:
@@ -201,5 +209,5 @@ def _announce(folder: Path, domains: Sequence[str], server: Server) -> None:
     origin = f"https://{domains[0]}" if domains else f"http://{_LOCAL_HOSTS[0]}:{server.port}"
     print(f"wraft web: serving {folder} on port {server.port}. Open\n\n    {origin}/\n")
     if not domains:
-        print("Only this machine can open it. In an app, Invite has links for two more windows.")
+        print("Only this machine can open it.")
     print("Ctrl-C stops the server.")

@@ -8,6 +8,7 @@ import time
 import zipfile
 from collections.abc import Mapping, Sequence
 from email.parser import Parser
+from functools import partial
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -18,7 +19,7 @@ from packaging.utils import parse_wheel_filename
 
 from wraft.transport.webrtc.unstable import is_broker_address
 from wraft.web._shell.page.settings import site_json
-from wraft.web._tools.builder import BuildError, Say
+from wraft.web._tools.builder import BuildError, Say, concurrently
 from wraft.web._tools.builder.archives import (
     Program,
     brotli,
@@ -33,9 +34,12 @@ from wraft.web._tools.builder.archives import (
 from wraft.web._tools.builder.history import RECORD, check_history, record_of
 from wraft.web._tools.builder.inspection import empty_view, release_app
 from wraft.web._tools.builder.pages import (
+    DEMO_APPS,
+    DEMO_PARTS,
     PARTS,
     app_page,
     check_page,
+    demo_page,
     front_page,
     service_worker,
     static_part,
@@ -78,6 +82,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     is_local: bool = False
     """Optimize for a fast network: include the memory snapshot, and skip brotli and empty views."""
     no_brotli: bool = False
+    is_demo: bool = False
     view_server: str = ""
     """The origin of a development server from which pages load `App.view_source`."""
 
@@ -118,11 +123,11 @@ def build(options: Options, say: Say) -> int:
     root = find_root(folders[0], Path.cwd())
     apps = [read_app(folder) for folder in folders]
     names = [app.name for app in apps]
-    if len(set(names)) != len(names):
-        raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
-    for app in apps if options.is_release else ():
-        check_history(app, options.out, say)
-        release_app(app, say, "check")
+    _check_names(names, is_demo=options.is_demo)
+    if options.is_release:
+        for app in apps:
+            check_history(app, options.out, say)
+        concurrently(lambda app: release_app(app, say, "check"), apps)
     views = {app.name: _make_view(app, options, say) for app in apps}
     cache = default_cache(root).resolve()
     with open_pyodide(root, cache, say) as pyodide:
@@ -151,8 +156,10 @@ def build(options: Options, say: Say) -> int:
         if _uses_broker(options):
             out.write(mqtt, script)
         preact = npm_package("preact", root, cache, say)
-        static = _write_static(out, preact)
-        visited = [*_write_pages(out, apps, configs, views, mqtt=mqtt, static=static), "index.html"]
+        static = _write_static(out, preact, PARTS + DEMO_PARTS if options.is_demo else PARTS)
+        kept = _write_pages(
+            out, apps, configs, views, mqtt=mqtt, static=static, is_demo=options.is_demo
+        )
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
         npm_files = [pyodide.folder, client, preact]
@@ -162,7 +169,16 @@ def build(options: Options, say: Say) -> int:
     seconds = time.monotonic() - start
     changed = f"{out.changed} files changed" if out.changed else "nothing changed"
     say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")
-    return sum(_transferred(out.folder / name) for name in visited)
+    return sum(_transferred(out.folder / name) for name in (*kept, "index.html"))
+
+
+def _check_names(names: Sequence[str], *, is_demo: bool) -> None:
+    if is_demo:
+        if "todo" not in names:
+            raise BuildError("--demo shows the todo app: add apps/todo to the apps")
+        names = [*names, *DEMO_APPS.values()]
+    if len(set(names)) != len(names):
+        raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
 
 
 def _uses_broker(options: Options) -> bool:
@@ -269,6 +285,7 @@ def _write_pages(
     *,
     mqtt: str,
     static: str,
+    is_demo: bool,
 ) -> list[str]:
     """Write the pages and the service worker; return the files that it keeps.
 
@@ -294,20 +311,27 @@ def _write_pages(
             "kind": app.kind,
             "python": files,
             "view": view.url,
+            "parent_page": None,
         }
-        pages[f"{app.name}/"] = app_page(
+        scripts = [f"../{_write_file(out, app, script)}" for script in app.scripts]
+        page = partial(
+            app_page,
             replace(app, trusted_origins=app.trusted_origins + view.origins),
             f"../{static}",
-            config,
             imports=imports,
             styles=[f"../{style}" for style in styles],
-            scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
             preloads=[f"../{name}" for name in (*modules, f"{files['pyodide']}pyodide.mjs")],
-            empty_view=view.empty,
         )
+        pages[f"{app.name}/"] = page(config, scripts=scripts, empty_view=view.empty)
+        if is_demo and (alias := DEMO_APPS.get(app.name)):
+            config |= {"name": alias, "parent_page": "demo"}
+            pages[f"{alias}/"] = page(config, scripts=[f"../{static}framed.js", *scripts])
     pages["check/"] = check_page(f"../{static}", imports)
-    pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
-    pages[""] = front_page(apps, static, pictures)
+    if is_demo:
+        pages[""] = demo_page(apps, static)
+    else:
+        pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
+        pages[""] = front_page(apps, static, pictures)
     kept = [name for name in out.versioned_files() if name not in configs[0]["left_out"]]
     _write_versions(out, pages, kept)
     return kept
@@ -325,12 +349,12 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[st
     out.write("sw.js", service_worker(version, list(pages), kept, contents))
 
 
-def _write_static(out: SiteFolder, preact: Path) -> str:
+def _write_static(out: SiteFolder, preact: Path, names: Sequence[str]) -> str:
     """Write the files that all pages share; return their folder.
 
     :param preact: the folder of the npm package
     """
-    parts = {name: static_part(name) for name in PARTS}
+    parts = {name: static_part(name) for name in names}
     parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
     folder = f"static/{digest(*parts.values())}/"
     for name, content in parts.items():

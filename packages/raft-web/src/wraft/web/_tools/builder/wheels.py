@@ -28,7 +28,7 @@ from packaging.utils import canonicalize_name, parse_wheel_filename
 from uv import find_uv_bin
 
 from wraft.core.unstable import RELEASES
-from wraft.web._tools.builder import BuildError
+from wraft.web._tools.builder import BuildError, concurrently
 from wraft.web._tools.builder.project import files_of, is_hidden, private_in, sources_of
 from wraft.web._tools.builder.pyodide import Pyodide
 
@@ -84,10 +84,11 @@ class Wheelhouse:
         """Like `collect`, but from these wheels and the local packages alone."""
         chosen = self._resolve_offline(wanted, among)
         by_pin = {f"{_name(one)}=={parse_wheel_filename(one.name)[1]}": one for one in among}
-        return [
-            self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
-            for name in sorted(chosen)
-        ]
+
+        def wheel_of(name: str) -> Path:
+            return self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
+
+        return concurrently(wheel_of, sorted(chosen))
 
     def check_releases(self, name: str, source: Path, among: Sequence[Path]) -> None:
         """Check that the page gets an app's releases, and the packages that they import.

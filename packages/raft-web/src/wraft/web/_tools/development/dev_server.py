@@ -33,6 +33,7 @@ from wraft.introducer import Server, serve
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import PACKAGES, join_files, split_files
 from wraft.web._tools.builder.inspection import write_types
+from wraft.web._tools.builder.pages import static_part
 from wraft.web._tools.builder.project import (
     App,
     default_cache,
@@ -47,9 +48,8 @@ from wraft.web._tools.builder.views import prepare_view, view_files
 
 SCAN_INTERVAL: Final = 0.15  # seconds
 _EVENT_INTERVAL: Final = 0.05  # seconds
-_SITE: Final = "wraft-web.localhost"
+_HOSTS: Final = tuple(f"window{number}.wraft-web.localhost" for number in range(3))
 """Browsers let an embedded page store data only if it is same-site with its parent."""
-_HOSTS: Final = tuple(f"window{number}.{_SITE}" for number in range(3))
 
 
 # --- the site -------------------------------------------------------------------------------------
@@ -209,14 +209,18 @@ class DevSite:
         page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)
         page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
         page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
+        page = page.replace('"parent_page": null', '"parent_page": "dev"')
         modules = sorted({path.name for path in (self.path / "src").iterdir()})
         script = (
+            '<script src="../dev/framed.js"></script>\n'
             f'<script src="../dev/reload.js" data-page="{digest}" '
             f'data-modules="{html.escape(" ".join(modules))}"></script>'
         )
         page = page.replace("<head>", f"<head>\n{script}", 1)
         self.files[f"/{self.app.name}/"] = page.encode()
         self.files["/dev/reload.js"] = _part("reload.js")
+        for shared in "framed.js", "windows.css", "windows.mjs":
+            self.files[f"/dev/{shared}"] = static_part(shared)
         self.files["/sw.js"] = _part("no_worker.js")
         windows = _part("windows.html").decode()
         for field, value in (("title", self.app.title), ("name", self.app.name)):
@@ -239,10 +243,9 @@ def _answer(site: DevSite, request: Request) -> AsyncGenerator[bytes, None]:
     if request.path == "/dev/events":
         return _events(site)
     host = urlsplit(f"//{request.headers.get('Host', '')}")
-    windows = f"http://{_SITE}:{host.port or 80}"
-    if urlsplit(request.path).path == "/" and host.hostname != _SITE:
-        return _redirect(f"{windows}/")
-    return Site(site.folder, site.files, _HOSTS, parent=windows)(request)
+    if urlsplit(request.path).path == "/" and host.hostname not in _HOSTS:
+        return _redirect(f"http://{_HOSTS[0]}:{host.port or 80}/")
+    return Site(site.folder, site.files, _HOSTS)(request)
 
 
 async def _redirect(url: str) -> AsyncGenerator[bytes, None]:
@@ -288,7 +291,7 @@ async def serve_app(
                 loop.add_signal_handler(number, stop.set)
         server = serve(port=port, site=partial(_answer, site), is_local=True)
         await stack.enter_async_context(server)
-        windows = f"http://{_SITE}:{server.port}/"
+        windows = f"http://{_HOSTS[0]}:{server.port}/"
         say(_links(site, server, windows))
         if open_browser:
             await asyncio.to_thread(webbrowser.open, windows)

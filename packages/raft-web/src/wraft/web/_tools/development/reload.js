@@ -12,14 +12,14 @@
   // Only windows.html can embed this page, so no other site can delete the data with a link.
   if (sessionStorage.getItem(START_OVER) || (parent !== window && location.search === "?start-over")) {
     sessionStorage.removeItem(START_OVER);
-    history.replaceState(null, "", location.pathname + location.hash);
+    history.replaceState(null, "", location.pathname + (parent === window ? "" : "?window") + location.hash);
     localStorage.clear();
     // Nothing waits for this, because the new data has another key, and so other databases.
     indexedDB.databases().then((all) => all.forEach(({ name }) => indexedDB.deleteDatabase(name)));
   }
 
   function startOver() {
-    if (parent !== window) return parent.postMessage({ startOver: true }, "*");
+    if (parent !== window) return parent.postMessage({ kind: "start-over" }, "*");
     sessionStorage.setItem(START_OVER, "yes");
     history.replaceState(null, "", location.pathname);
     location.reload();
@@ -105,7 +105,7 @@
       show(now.error.message, element("p", now.error.place), element("pre", now.error.code, "code"));
     } else if (now.page !== page) {
       if (parent === window) location.reload();
-      else parent.postMessage({ outdated: true }, "*");
+      else parent.postMessage({ kind: "outdated" }, "*");
     } else if (styles !== undefined && now.styles !== styles) {
       for (const link of document.querySelectorAll("link[data-app-style]")) {
         link.href = `${link.href.split("?")[0]}?${now.styles}`;
@@ -116,19 +116,7 @@
     styles = now.styles;
   };
 
-  // --- three windows in one page (windows.html) ---------------------------------------------------
-
-  if (parent !== window) {
-    // A window that opens must not take the focus from the one in which somebody types.
-    const { focus } = HTMLElement.prototype;
-    HTMLElement.prototype.focus = function (options) {
-      if (document.hasFocus()) focus.call(this, options);
-    };
-    addEventListener("message", ({ data, source }) => {
-      if (source === parent && data === "reload") location.reload();
-    });
-    const { dataset } = document.documentElement;
-    const tell = () => parent.postMessage({ fragment: location.hash, screen: dataset.raft }, "*");
-    new MutationObserver(tell).observe(document.documentElement, { attributeFilter: ["data-raft"] });
-  }
+  addEventListener("message", ({ data, source }) => {
+    if (source === parent && data?.kind === "reload") location.reload(); // from windows.html
+  });
 })();

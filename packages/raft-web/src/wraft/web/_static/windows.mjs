@@ -1,0 +1,214 @@
+// Shows an app in three frames, each a member with its own origin, and draws what they report
+// (framed.js, hosts/parent_page.py). The demo and `wraft web dev` use it. It is JavaScript because
+// it must work while Python starts, and when Python fails to.
+
+// In milliseconds.
+const LOAD_TIMEOUT = 15_000; // Firefox has no event for a frame that fails to load.
+const MESSAGE_DELAY = 1500; // A frame's first message can arrive after its load event.
+
+const ROLES = {
+  leader: "Leader",
+  follower: "Follower",
+  learner: "Joining",
+  pre_candidate: "Seeking votes",
+  candidate: "Candidate",
+};
+
+const PANEL = `
+  <header><h2></h2><span class="role"></span><span class="term"></span></header>
+  <table class="log">
+    <thead><tr><th>Entry</th><th>Term</th><th>Content</th><th>Committed</th></tr></thead>
+    <tbody></tbody>
+  </table>
+  <div class="controls">
+    <button type="button" class="close"></button><button type="button" class="cut"></button>
+    <span class="host"></span>
+  </div>
+  <p class="error" role="alert"></p>
+  <div class="screen"><p>Closed. Its log is still stored.</p></div>`;
+
+// Screen readers would announce a text again if it were replaced with itself.
+export function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+// Returns the origins of the site's hosts. The default port is that of this page.
+export async function siteOrigins() {
+  const { hosts = [] } = await (await fetch("site.json", { cache: "no-cache" })).json();
+  const withPort = (host) => (/:\d+$/.test(host) ? host : `${host}:${location.port}`);
+  return [...new Set(hosts.map((host) => new URL(`${location.protocol}//${withPort(host)}`).origin))];
+}
+
+class AppWindow {
+  frame; // undefined while the window is closed
+  report; // undefined unless its member runs
+  isReady = false; // Python waits for instructions.
+  isCutOff = false;
+  #startError = "";
+  #hasLoaded = false;
+  #group;
+
+  constructor(group, number, url) {
+    this.#group = group;
+    this.name = `Window ${number}`;
+    this.url = url;
+    this.panel = Object.assign(document.createElement("section"), { className: "window", innerHTML: PANEL });
+    this.panel.ariaLabel = this.part("h2").textContent = this.name;
+    this.part(".host").textContent = url.hostname;
+    this.part(".close").onclick = () => {
+      if (this.frame) this.close();
+      else this.open();
+      group.update();
+    };
+    this.part(".cut").onclick = () => {
+      this.isCutOff = !this.isCutOff;
+      group.instruct(this);
+      group.update();
+    };
+  }
+
+  part(selector) {
+    return this.panel.querySelector(selector);
+  }
+
+  get error() {
+    if (this.#startError) return `${this.name} is not running. ${this.#startError}`;
+    return this.report?.error && !this.isCutOff ? `${this.name} is not connected. ${this.report.error}` : "";
+  }
+
+  // With any query, the page does not begin with the view of the cluster that it used last.
+  open(query = "?window") {
+    this.close();
+    const frame = document.createElement("iframe");
+    Object.assign(frame, { title: this.name, allow: "clipboard-write", src: this.url + query });
+    frame.onload = () => setTimeout(() => this.#checkLoaded(frame), MESSAGE_DELAY);
+    setTimeout(() => this.#checkLoaded(frame), LOAD_TIMEOUT);
+    this.part(".screen").append(frame);
+    this.frame = frame;
+  }
+
+  close() {
+    this.frame?.remove();
+    this.frame = this.report = undefined;
+    this.isReady = this.isCutOff = this.#hasLoaded = false;
+    this.#startError = "";
+  }
+
+  send(message) {
+    this.frame?.contentWindow.postMessage(message, this.url.origin);
+  }
+
+  onScreen({ screen, error }) {
+    this.#hasLoaded = true;
+    this.#startError = error;
+    if (screen === "loading") this.isReady = false;
+    if (screen !== "running" && screen !== "opening") this.report = undefined;
+  }
+
+  // Browsers do not say why a frame has failed, but a request shows whether its host answers.
+  async #checkLoaded(frame) {
+    const isMissing = () => frame === this.frame && !this.#hasLoaded;
+    if (!isMissing()) return;
+    const options = { mode: "no-cors", cache: "no-store", signal: AbortSignal.timeout(LOAD_TIMEOUT) };
+    const answers = await fetch(this.url, options).catch(() => false);
+    if (!isMissing()) return;
+    this.#startError = answers
+      ? `${this.url.host} must serve this site, and list ${location.host} in its frame-ancestors header.`
+      : `${this.url.host} cannot be reached. Check that the server is running, and its name and certificate.`;
+    this.#group.update();
+  }
+
+  #state() {
+    if (!this.frame) return "Closed";
+    if (this.#startError) return "Stopped";
+    if (!this.report) return this.isReady && !this.#group.key ? "Waiting for Window 1" : "Starting Python…";
+    return ROLES[this.report.role] + (this.isCutOff ? ", cut off" : "");
+  }
+
+  draw() {
+    const { frame, report, isCutOff } = this;
+    this.panel.dataset.role = report?.role ?? "none";
+    this.panel.classList.toggle("cut-off", isCutOff);
+    setText(this.part(".role"), this.#state());
+    setText(this.part(".term"), report ? `term ${report.term}` : "");
+    setText(this.part(".close"), frame ? "Close" : "Reopen");
+    setText(this.part(".cut"), isCutOff ? "Reconnect" : "Cut off");
+    setText(this.part(".error"), this.error);
+    this.part(".cut").disabled = !report;
+  }
+
+  // A closed window keeps showing its last entries, so that one can see it fall behind.
+  drawLog(log) {
+    const body = this.part("tbody");
+    body.replaceChildren();
+    for (const { index, term, text, isCommitted } of log) {
+      const row = body.insertRow();
+      row.className = isCommitted ? "committed" : "uncommitted";
+      for (const cell of [index, term, text, isCommitted ? "✓" : "not yet"]) row.insertCell().textContent = cell;
+    }
+  }
+}
+
+// All windows start Python concurrently. The first one chooses the cluster, and the others get its
+// key from here. Dispatches "change", and "window-message" with each message from a window.
+export class Windows extends EventTarget {
+  key = "";
+  #choice = {};
+
+  constructor(container, origins, app) {
+    super();
+    const { pathname } = new URL(`${app}/`, location.href);
+    this.all = origins.slice(0, 3).map((origin, index) => new AppWindow(this, index + 1, new URL(origin + pathname)));
+    container.replaceChildren(...this.all.map(({ panel }) => panel));
+    addEventListener("message", ({ data, source, origin }) => {
+      const sender = this.all.find(({ frame, url }) => frame?.contentWindow === source && url.origin === origin);
+      if (sender) this.#onMessage(sender, data);
+    });
+  }
+
+  // Opens all windows. `isNew` and `route` are for the first one: see `Instruction`.
+  start({ isNew, route, query } = {}) {
+    this.key = "";
+    this.#choice = { isNew, route };
+    for (const one of this.all) {
+      one.open(query);
+      one.drawLog([]);
+    }
+    this.update();
+  }
+
+  instruct(one) {
+    if (!one.isReady || !(this.key || one === this.all[0])) return;
+    const cluster = this.key ? { key: this.key } : this.#choice;
+    one.send({ kind: "instruction", json: JSON.stringify({ ...cluster, isCutOff: one.isCutOff }) });
+  }
+
+  update() {
+    for (const one of this.all) one.draw();
+    this.dispatchEvent(new Event("change"));
+  }
+
+  #onMessage(sender, message) {
+    if (message.kind === "screen") {
+      sender.onScreen(message);
+    } else if (message.kind === "ready") {
+      sender.isReady = true;
+      this.instruct(sender);
+    } else if (message.kind === "report") {
+      sender.report = JSON.parse(message.json);
+      sender.drawLog(sender.report.log);
+      if (sender === this.all[0] && sender.report.key !== this.key) this.#follow(sender.report.key);
+    }
+    this.dispatchEvent(new CustomEvent("window-message", { detail: { sender, message } }));
+    this.update();
+  }
+
+  #follow(key) {
+    const hadKey = Boolean(this.key); // The first window has moved, to a new link for example.
+    this.key = key;
+    for (const one of this.all.slice(1)) {
+      if (hadKey) one.open();
+      else this.instruct(one);
+    }
+  }
+}
