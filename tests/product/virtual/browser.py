@@ -29,7 +29,7 @@ _LOAD_TIME = 0.3  # seconds
 _FOOT = ("messages", "old-version", "bar")
 
 
-def _ignore(*_: object) -> None: ...
+def _ignore(*_: object, **_options: object) -> None: ...
 
 
 class _Region:
@@ -145,6 +145,7 @@ class _Page(AppProcess):
         self._is_reload = before is not None
         self.device = self.navigator = device
         self.window = self
+        self.parent = sys.modules["js"].window  # It is not in a frame.
         self.name: str = before.name if before else ""
         self.sessionStorage: FakeArea = before.sessionStorage if before else FakeArea()
         self.location = _Location(self, address)
