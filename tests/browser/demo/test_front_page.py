@@ -87,6 +87,33 @@ def test_each_suggestion_is_confirmed_once_it_has_happened(demo: Demo, server: S
     last.press("Close")
     last.press("Reopen")
     expect(last.error).to_contain_text(re.compile(f"{last.name} .* cannot be reached"))
+    expect(demo.summary).to_contain_text("run “make demo” again")
+
+
+@pytest.mark.nightly
+def test_a_second_tab_takes_over_all_three_windows(demo: Demo, server: Server) -> None:
+    demo.windows[0].add("milk")
+    demo.windows[0].expect_saved("milk")
+    second = Demo(demo.page.context.new_page(), server.url)
+    second.expect_connected()
+    second.windows[2].expect_saved("milk")
+    expect(demo.summary).to_contain_text("runs in another tab")
+
+
+@pytest.mark.nightly
+def test_windows_that_cannot_find_each_other_say_why(
+    context: BrowserContext, server: Server
+) -> None:
+    page = context.new_page()
+    settings = {"hosts": [f"{name}.wraft.localhost" for name in "abc"], "introducer": "/missing"}
+    page.route("**/site.json", lambda route: route.fulfill(json=settings))
+    demo = Demo(page, server.url)
+    for window in demo.windows:
+        expect(window.error).to_contain_text(f"{window.name} is not connected. The server cannot")
+
+    page.add_init_script("delete window.RTCPeerConnection")
+    page.reload()
+    expect(demo.summary).to_contain_text("this browser has no WebRTC")
 
 
 @pytest.mark.nightly

@@ -29,7 +29,8 @@ function survey(windows) {
 
 function summarize({ running, present, absent, leader, term, isFormed, isServerDown }, windows) {
   const failed = windows.filter(({ error }) => error).map(({ name }) => name);
-  const failure = failed.length ? ` See the error in ${new Intl.ListFormat("en").format(failed)}.` : "";
+  let failure = failed.length ? ` See the error in ${new Intl.ListFormat("en").format(failed)}.` : "";
+  if (failure && isServerDown && isLocal) failure = " To reconnect a window, run “make demo” again.";
   if (leader && isFormed) {
     const who = present.length === 3 ? "All three windows are connected." : "Two of three windows are a majority.";
     return `${leader.name} leads in term ${term}. ${who}${isServerDown ? " The server is down." : ""}${failure}`;
@@ -53,7 +54,9 @@ function newChecks() {
     },
     elect({ leader, term, absent, isFormed }) {
       if (!leader || !isFormed) return false;
-      if (absent.includes(previous)) return `${previous.name} was gone, so ${leader.name} was elected for term ${term}.`;
+      if (absent.includes(previous)) {
+        return `${previous.name} was ${previous.frame ? "cut off" : "closed"}, so ${leader.name} was elected for term ${term}.`;
+      }
       previous = leader;
       return false;
     },
@@ -73,7 +76,8 @@ function newChecks() {
 }
 
 function run(origins) {
-  const windows = new Windows(byId("windows"), origins, isBench ? "demo-bench" : "demo-todo");
+  const app = isBench ? "demo-bench" : "demo-todo";
+  const windows = new Windows(byId("windows"), origins, app);
   const steps = [...document.querySelectorAll("#suggestions li")];
   let checks, results;
 
@@ -88,6 +92,16 @@ function run(origins) {
       step.ariaCurrent = step === next ? "step" : null;
     }
   });
+
+  // Two tabs would compete for the same three members, so the newer one takes all of them.
+  const tabs = new BroadcastChannel(app);
+  tabs.onmessage = () => {
+    for (const one of windows.all) one.close();
+    windows.update();
+    byId("windows").hidden = byId("start-over").hidden = true;
+    refuse("The demo now runs in another tab. Reload this page to continue here.");
+  };
+  tabs.postMessage("opened");
 
   const start = (isNew) => {
     [checks, results] = [newChecks(), {}];
@@ -113,7 +127,9 @@ for (const element of document.querySelectorAll("[data-if]")) {
 fetch("visualization/", { method: "HEAD" }).then(({ ok }) => (byId("visualization").hidden = !ok), () => {});
 
 const origins = await siteOrigins().catch(() => undefined);
-if (!origins) {
+if (!window.RTCPeerConnection) {
+  refuse("The windows cannot connect, because this browser has no WebRTC. Enable it, or use another browser.");
+} else if (!origins) {
   refuse("The windows cannot start, because site.json did not load. Check that the server is running, then reload.");
 } else if (origins.length < 3) {
   refuse(`Three windows need three host names, but this site has ${origins.length || "none listed"}. The apps above work with one.`);

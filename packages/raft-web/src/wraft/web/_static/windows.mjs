@@ -6,6 +6,8 @@
 const LOAD_TIMEOUT = 15_000; // Firefox has no event for a frame that fails to load.
 const MESSAGE_DELAY = 1500; // A frame's first message can arrive after its load event.
 
+const NO_SERVER = "The server cannot be reached, and windows need it to find each other again.";
+
 const ROLES = {
   leader: "Leader",
   follower: "Follower",
@@ -15,17 +17,18 @@ const ROLES = {
 };
 
 const PANEL = `
-  <header><h2></h2><span class="role"></span><span class="term"></span></header>
+  <header><h2></h2><span class="role"></span><span class="term" title="Each election begins a new term"></span></header>
   <table class="log">
     <thead><tr><th>Entry</th><th>Term</th><th>Content</th><th>Committed</th></tr></thead>
     <tbody></tbody>
   </table>
   <div class="controls">
-    <button type="button" class="close"></button><button type="button" class="cut"></button>
+    <button type="button" class="close"></button>
+    <button type="button" class="cut" title="A window that is cut off keeps running, but cannot reach the others"></button>
     <span class="host"></span>
   </div>
   <p class="error" role="alert"></p>
-  <div class="screen"><p>Closed. Its log is still stored.</p></div>`;
+  <div class="screen"><p>Closed. It keeps what it has stored.</p></div>`;
 
 // Screen readers would announce a text again if it were replaced with itself.
 export function setText(element, text) {
@@ -73,7 +76,8 @@ class AppWindow {
 
   get error() {
     if (this.#startError) return `${this.name} is not running. ${this.#startError}`;
-    return this.report?.error && !this.isCutOff ? `${this.name} is not connected. ${this.report.error}` : "";
+    if (!this.report?.error || this.isCutOff) return "";
+    return `${this.name} is not connected. ${this.report.introducer === "lost" ? NO_SERVER : this.report.error}`;
   }
 
   // With any query, the page does not begin with the view of the cluster that it used last.
@@ -101,7 +105,6 @@ class AppWindow {
   onScreen({ screen, error }) {
     this.#hasLoaded = true;
     this.#startError = error;
-    if (screen === "loading") this.isReady = false;
     if (screen !== "running" && screen !== "opening") this.report = undefined;
   }
 
@@ -121,7 +124,8 @@ class AppWindow {
   #state() {
     if (!this.frame) return "Closed";
     if (this.#startError) return "Stopped";
-    if (!this.report) return this.isReady && !this.#group.key ? "Waiting for Window 1" : "Starting Python…";
+    if (!this.isReady) return "Starting Python…";
+    if (!this.report) return this.#group.key || this === this.#group.all[0] ? "Opening…" : "Waiting for Window 1";
     return ROLES[this.report.role] + (this.isCutOff ? ", cut off" : "");
   }
 
