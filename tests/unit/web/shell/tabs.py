@@ -48,6 +48,7 @@ class Tab:
         self._tabs = tabs
         self._listeners: defaultdict[str, list[Callable[[Any], object]]] = defaultdict(list)
         window = self.page.window
+        window.parent = window
         self.location = window.location
         self.location.search = ""
         self._set_address(None, "", fragment)
