@@ -56,6 +56,10 @@ class Person:
         """The last link that this person has begun to replace."""
         self._unannounced = ""
         """The link that this person has just made, until the page shows its list."""
+        self._has_left = False
+        """This person has been outside the page, and so may have sent its address."""
+        self._unsent = ""
+        """The link that this person has replaced before having any chance to send it."""
         self._story = story
         self._oracle = story.oracle
 
@@ -71,7 +75,7 @@ class Person:
         if (key := self.key_shown()) and not self._is_visiting:
             if self.key and key not in self._story.keys:
                 self._oracle.on_new_link(*map(self._story.number_of, (self.key, key)))
-                self._unannounced = key
+                self._unannounced = "" if self.key == self._unsent else key
             if key == self._unannounced and page.find("saving"):
                 self._unannounced = ""
                 if not page.find("link-is-new"):
@@ -269,8 +273,11 @@ class Person:
             await self.press("choose-devices")
             return
         self._replaced = key = self.key
+        if not self._has_left and (await self.look()).find("choose-kept"):
+            self._unsent = key
         await self.press("choose-kept")
         page = await self._watch_for(lambda page: self.key != key and bool(page.find("code")))
+        self._story.note(f"{self.name} gets a link. {page.text_of('link-is-new')}")
         if not page.find("together"):
             await self.do_crash(0)
             await self._story.check_on_server(saved_facts(page), self.key)
@@ -289,7 +296,7 @@ class Person:
         if (await self.look()).find("choose-devices"):
             await self.press("choose-devices")
         await self.press(button)
-        self._replaced = key  # A change of kind may need no confirmation.
+        self._replaced = key
         await self.press("make-link")
 
     async def do_own(self, _: int) -> None:
@@ -323,6 +330,11 @@ class Person:
         finally:
             await self.do_close(0)
             self._is_visiting = False
+
+    async def do_recall(self, _: int) -> None:
+        """Add what is missing from the newest of the earlier versions."""
+        await self.choose("earlier-versions")
+        await self.press("add-version", "confirm")
 
     async def do_view(self, _: int) -> None:
         await self.app()
@@ -423,10 +435,11 @@ class Person:
     async def do_tab(self, _: int) -> None:
         if self._has_fragile_changes:
             raise Unavailable
-        self.is_frozen = False
+        self.is_frozen, self._has_left = False, True
         await self.device.open(f"?shared#{self.key or self._story.keys[-1]}/")
 
     async def _leave(self) -> None:
+        self._has_left = True
         await self.look()
         if self._has_fragile_changes:
             self._oracle.on_copy_destroyed(self.name, only_pending=True)
@@ -449,6 +462,7 @@ class Person:
         await self.device.kill(seconds)
 
     async def do_reload(self, _: int) -> None:
+        self._has_left = True
         await self.do_open(0)
         self._story.on_fault()
         await self.device.reload()

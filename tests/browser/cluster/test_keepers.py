@@ -162,6 +162,7 @@ def test_invite_changes_the_kind_of_a_new_list(make_world: MakeWorld) -> None:
     ann.by_id("invite").click()
     ann.by_id("invite-options").click()
     ann.by_id("change-kind").click()
+    ann.by_id("make-link").click()
     ann.picture("changing")
     expect(ann.by_id("kind")).to_have_text("Only on our devices")
     expect(ann.by_id("together")).to_contain_text("Keep this page open")

@@ -48,6 +48,7 @@ def test_after_a_removal_the_other_device_is_sent_a_new_link(
     ann.choose("overview")
     expect(ann.by_id("continue")).to_have_count(2)
     ann.picture("overview")
+    ann.by_id("old-links").click()
     ann.by_id("continue").last.click()
     expect(ann.by_id("old-link")).to_contain_text("This is the old link.")
     ann.expect_titles("before")

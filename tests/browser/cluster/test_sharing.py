@@ -35,10 +35,13 @@ def tap(phone: Window, label: str) -> None:
     button.click()
 
 
-def send_new_link(phone: Window) -> str:
+def send_new_link(phone: Window, *, is_first: bool = False) -> str:
     """Read the link that the page announces, and leave."""
-    for name in "link-is-new", "invite-link":
-        expect(phone.by_id(name)).to_be_in_viewport(ratio=1)
+    expect(phone.by_id("invite-link")).to_be_in_viewport(ratio=1)
+    if is_first:
+        expect(phone.by_id("link-is-new")).to_be_hidden()
+    else:
+        expect(phone.by_id("link-is-new")).to_be_in_viewport(ratio=1)
     phone.picture("announced")
     link = phone.by_id("invite-link").input_value()
     phone.close()
@@ -95,7 +98,7 @@ def test_a_family_that_is_never_online_together_shares_a_list(make_world: MakeWo
     assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     ann.page.set_viewport_size({"width": 375, "height": 667})
     tap(ann, "Yes, always")
-    link, titles = send_new_link(ann), ["Milk"]
+    link, titles = send_new_link(ann, is_first=True), ["Milk"]
     for phone, title in (bob, "Bread"), (eve, "Jam"), (bob, "Eggs"):
         visit(phone, link).expect_titles(*titles)
         add_and_leave(phone, title)

@@ -125,7 +125,7 @@ def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: Ma
     neighbour.open(link_to_view(ann))
     neighbour.expect_titles("Bread")
 
-    for name in "invite", "invite-options", "change-kind":
+    for name in "invite", "invite-options", "change-kind", "make-link":
         ann.by_id(name).click()
     expect(neighbour.by_id("view-bar")).to_contain_text("has a new link")
     expect(ann.by_id("together")).to_be_visible()

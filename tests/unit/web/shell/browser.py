@@ -24,6 +24,7 @@ from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
 from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import PageOptions
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
@@ -159,6 +160,14 @@ class Browser:
         for name in names:
             await self.until(partial(self.page.is_shown, name))
             self.page.click(name)
+
+    async def overview(self) -> list[str]:
+        """Open "Your lists" in a new page, and return its rows."""
+        self.open()
+        await Overview(
+            self.page, self.area, self.store.browser, enter=lambda *_: None, make_state=Counter
+        ).show()
+        return self.page.rows()
 
     async def shows(self, testid: str, text: str) -> None:
         """Wait until an element has this text."""

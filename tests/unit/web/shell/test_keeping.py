@@ -133,7 +133,7 @@ async def test_the_old_copy_stays_until_the_keeper_has_the_new_one(
         await keeper.restart(limits=LIMITS)
         await devices.reload(ann)
     else:
-        await ann.click("change-kind")
+        await ann.click("change-kind", "make-link")
         await devices.restarts(ann)
         await ann.click("change-kind", "make-link")
         await devices.restarts(ann)
@@ -166,7 +166,7 @@ async def test_a_change_of_kind_replaces_the_list_until_somebody_else_has_joined
     await is_saved_on_server(ann)
     await ann.click("invite")
     for name, saved in ("Only on our devices", "this device"), ("Always available", "a server"):
-        await ann.click("change-kind", *["make-link"] * (name == "Always available"))
+        await ann.click("change-kind", "make-link")
         await ann.until(devices.tasks[ann].done)
         (old,) = await look_at(NativeKeeperTransport(ann.key, keeper.url))
         assert old.keeper_id is None
@@ -207,11 +207,35 @@ async def test_changing_the_kind_asks_first_during_an_election(
     assert not session.rotation.notes.next_key
 
 
+async def test_the_first_link_has_no_warning_and_does_not_block_the_next_visit(
+    devices: Devices, keeper: TappedKeeper
+) -> None:
+    devices.use_keeper(keeper.url, Kind.DEVICES)
+    ann = await devices.add(bootstrap=True)
+    await ann.click("invite", "choose-kept")
+    await devices.restarts(ann)
+    await ann.until(lambda: ann.page.is_shown("invite-link"))
+    assert not ann.page.is_shown("link-is-new")
+    await devices.reload(ann)
+    assert not ann.page.is_shown("close-invite")
+
+
+@pytest.mark.usefixtures("keeper")
+async def test_leaving_the_server_asks_first_although_nobody_has_joined(devices: Devices) -> None:
+    ann = await devices.add(bootstrap=True)
+    await ann.click("invite")
+    await is_saved_on_server(ann)
+    await ann.click("link-to-view", "change-kind")
+    assert ann.page.is_shown("make-link")
+    assert not ann.session.rotation.is_busy
+
+
 async def test_the_first_invitation_asks_whether_the_link_should_always_work(
     devices: Devices, keeper: TappedKeeper
 ) -> None:
     devices.use_keeper(keeper.url, Kind.DEVICES)
     ann = await devices.add(bootstrap=True)
+    ann.session.on_leave()  # She may have sent the address.
     await ann.app.member.propose(Add(7))
     await ann.click("invite")
     assert not any(map(ann.page.is_shown, ("invite-link", "code", "owner-link")))

@@ -6,6 +6,7 @@ import asyncio
 from functools import partial
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 
 import msgspec
 import pytest
@@ -14,7 +15,7 @@ from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
-from wraft.core.errors import StorageError, StorageInUse
+from wraft.core.errors import MissingRelease, StorageError, StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.core.unstable import MAX_METADATA_BYTES
 from wraft.storage import localstorage
@@ -389,3 +390,37 @@ async def test_a_visit_to_a_claimed_successor_takes_no_old_version_away(devices:
     await devices.open(ann, devices.key)
     await has_total(ann, 7)
     assert ann.session.copies.set_aside()
+
+
+async def test_a_guest_who_has_opened_the_new_link_is_not_told_to_ask_for_it(
+    devices: Devices,
+) -> None:
+    ann, bob = await meet(devices, 2)
+    make_link(ann)
+    await devices.restarts(ann)
+    await devices.open(bob, ann.key)
+    await has_total(bob, 7)
+    await devices.open(bob, devices.key)
+    await bob.shows("old-link", "You have already opened a newer link")
+    assert not bob.store.moved_to, "a visit is no consent to send changes there"
+    await devices.close(bob)
+    assert ["Old link" in row for row in await bob.overview()] == [False, True]
+    assert bob.page.is_shown("old-links")
+
+
+async def test_the_page_updates_if_only_the_old_link_needs_another_release(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ann, bob = await meet(devices, 2)
+    await devices.close(bob)
+    make_link(ann)
+    await devices.restarts(ann)
+    with monkeypatch.context() as patch:
+        salvage = AsyncMock(side_effect=MissingRelease("", 2))
+        patch.setattr(cluster_store.ClusterStore, "salvage", salvage)
+        await devices.open(bob, ann.key)
+        bob.page.screens.requestUpdate.return_value = "stale"
+        await bob.shows("old-link-outdated", "Please tell the site's owner.")
+    await devices.reload(bob)
+    await bob.until(lambda: bob.page.is_shown("add-old-version"))
+    assert not bob.page.is_shown("old-link-outdated")

@@ -148,3 +148,12 @@ async def test_a_room_stops_when_its_page_returns_from_the_cache(tabs: Tabs) -> 
     tab.dispatch("pageshow", persisted=True)
     await eventually(lambda: "Reload the page" in room.error)
     await room.close()
+
+
+@pytest.mark.parametrize("event", ["blur", "pagehide"])
+async def test_the_member_learns_that_the_user_has_left_the_page(tabs: Tabs, event: str) -> None:
+    tab = tabs.open()
+    await tab.shows_app()
+    with patch.object(Presenter, "on_leave") as on_leave:
+        tab.dispatch(event)
+    on_leave.assert_called()

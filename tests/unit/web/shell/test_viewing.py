@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -15,6 +16,7 @@ from wraft.transport.common import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
 from wraft.web._shell.session import viewing
+from wraft.web._shell.ui import overview
 
 
 class Keepers:
@@ -111,7 +113,7 @@ async def test_it_opens_offline_until_the_link_is_replaced(screen: Screen) -> No
     screen.keepers.report(SourceStatus(error="No answer."))
     assert (screen.total(), screen.text("view-state")) == (5, "It may be out of date. No answer.")
     screen.keepers.has(6)
-    assert (screen.total(), len(screen.browser.area.items)) == (6, 1)
+    assert (screen.total(), len(screen.browser.area.items)) == (6, 2), "one copy, and the link"
     screen.keepers.report(SourceStatus(has_data=True, is_replaced=True))
     assert (screen.total(), screen.browser.area.items) == (6, {})
 
@@ -139,3 +141,22 @@ async def test_it_keeps_its_data_on_the_screen_while_it_gets_a_missing_release(
     screen.keepers.viewer.apply([Entry(2, 1, CONFIGURATION, switch)])
     assert screen.text("view-state").endswith("another version of this page. Updating…")
     assert (request.called, screen.browser.page.screen, screen.total()) == (True, "running", 1)
+
+
+async def test_the_overview_opens_and_deletes_a_viewed_list(
+    screen: Screen, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(overview, "lock_member", AsyncMock(return_value=Mock()))
+    screen.browser.page.set_data_title("Shopping")
+    screen.keepers.has(5)
+    assert screen.total() == 5
+    (row,) = await screen.browser.overview()
+    assert "Shopping" in row
+    assert "View only" in row
+    page = screen.browser.page
+    page.click("continue")
+    assert page.window.location.hash == f"#{screen.viewing.key}/"
+    for name in "delete", "confirm":
+        page.click(name)
+        await page.finish()
+    assert screen.browser.area.items == {}

@@ -7,13 +7,14 @@ from wraft.transport.keeper._connection import KeeperChanged, KeeperEvent, Keepe
 from wraft.transport.keeper._following import SourceStatus, follow
 from wraft.transport.keeper._platform import Unsupported
 from wraft.transport.keeper._sealing import view_key_of
-from wraft.transport.keeper._transport import KeeperTransport, OtherCopy
+from wraft.transport.keeper._transport import KeeperTransport, NewerCopy, OtherCopy
 
 __all__ = [
     "KeeperChanged",
     "KeeperEvent",
     "KeeperInfo",
     "KeeperTransport",
+    "NewerCopy",
     "OtherCopy",
     "SourceStatus",
     "Token",

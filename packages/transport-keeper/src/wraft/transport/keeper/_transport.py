@@ -64,6 +64,13 @@ class OtherCopy(OperationRefused):
     """
 
 
+class NewerCopy(OperationRefused):
+    """A keeper stores this cluster from after a forced recovery that left this member out.
+
+    That copy cannot be replaced. Save this member's data, and rejoin with an empty storage.
+    """
+
+
 class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     """Connects a member to keepers, and to the other members through them.
 
@@ -272,7 +279,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             Nothing is deleted unless this cluster has a leader
         :param by: who requests the change; see `Admin`
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own timeout
-        :raises OtherCopy: a keeper has such a copy; nothing was changed
+        :raises OtherCopy, NewerCopy: a keeper has such a copy; nothing was changed
         :raises OperationRefused: the key is devices-only, or a keeper rejected the request or did
             not answer; the voters are unchanged
         :raises OutcomeUnknown: see `Admin.set_keepers`; also raised for any failure after it has
@@ -350,7 +357,7 @@ def _check_replaceable(
     keeper: KeeperConnection, own: Header, copy: Header, *, replace: bool
 ) -> None:
     if own.cluster == copy.cluster and own.generation < copy.generation:
-        raise OperationRefused(
+        raise NewerCopy(
             f"{keeper.name} has a newer copy: another member has forced a new cluster. Join that"
             " cluster instead."
         )

@@ -94,6 +94,7 @@ class Tab:
         # the work, which is idempotent.
         for _ in range(2):
             self.listeners.add(window, "pagehide", self._on_page_hide)
+        self.listeners.add(window, "blur", self._on_leave)
         self.listeners.add(window.document, "visibilitychange", self._on_visibility_change)
         self._poll()
 
@@ -182,14 +183,21 @@ class Tab:
         interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
         self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)
 
-    def _on_visibility_change(self, _event: Any) -> None:
-        if not self._document.is_hidden():
+    def _on_visibility_change(self, event: Any) -> None:
+        if self._document.is_hidden():
+            self._on_leave(event)
+        else:
             self._next_poll.cancel()
             self._poll()
 
-    def _on_page_hide(self, _event: Any) -> None:
+    def _on_leave(self, _event: Any) -> None:
+        if self.presenter is not None:
+            self.presenter.on_leave()
+
+    def _on_page_hide(self, event: Any) -> None:
         if self.runner is not None:
             self.runner.on_page_close()
+        self._on_leave(event)
 
     def _token(self) -> Callable[[], Awaitable[str]] | None:
         """Return what gets a token for the introducers, if they need one."""

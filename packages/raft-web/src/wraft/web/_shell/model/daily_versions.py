@@ -68,6 +68,13 @@ class DailyVersions:
                     self.remove(one for one in items[:1] if self.read(one) == text)
         self.trim()
 
+    def keep(self, contents: Contents) -> None:
+        """Store a state besides today's version. Raises what the app or the browser raises."""
+        text = encode_file(self._app, contents)
+        if all(self.read(newest) != text for newest in self.items()[:1]):
+            self.add(text)
+            self.trim()
+
     def add(self, text: str) -> None:
         """Store a copy as the newest version. Raises the browser's refusal."""
         prefix, packed = self._prefixes()[0], zlib.compress(text.encode()).decode("latin-1")

@@ -10,7 +10,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import RaftError, is_keeper
-from wraft.transport.keeper import OtherCopy
+from wraft.transport.keeper import NewerCopy, OtherCopy
 from wraft.web._shell.model.leader_placement import LeaderPlacement
 from wraft.web._shell.model.link_rotation import EARLIER
 from wraft.web._shell.storage.cluster_store import has_data
@@ -59,6 +59,8 @@ class Keeping:
         self._on_other_copy = on_other_copy
         self.error: RaftError | None = None
         """Why the last attempt to store a copy failed."""
+        self.has_newer_copy = False
+        """Whether that was a `NewerCopy`. Unlike `error`, this stays set during a retry."""
         self._started = self._next_attempt = time.monotonic()
 
     def on_invite(self) -> None:
@@ -130,6 +132,7 @@ class Keeping:
             except RaftError as error:
                 self.error = error
             finally:
+                self.has_newer_copy = isinstance(self.error, NewerCopy)
                 self._storing = None
                 self._scheduler.redraw()
 

@@ -32,7 +32,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 from msgspec import Struct, json
 
 from wraft.core import NoLeader, OperationRefused, RaftError, is_keeper
-from wraft.core.errors import StateFailed, StorageFull, StorageInUse
+from wraft.core.errors import MissingRelease, StateFailed, StorageFull, StorageInUse
 from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
@@ -87,6 +87,7 @@ class _Notes(Struct):
     next_key: str = ""  # of the link that this device has begun to make
     closed_as: str = ""  # Its member id at that time, which changes if it rejoins.
     is_new: bool = False  # The user has yet to read that this is the new link.
+    is_first: bool = False  # Nobody can have got the link before this one.
     was_shared: bool = False  # Another device has joined. The configuration forgets absent ones.
     is_kind_chosen: bool = False  # by the user, rather than by the app's default
     next_kind: Kind | None = None  # of the link to make at the next start, after a forced recovery
@@ -98,6 +99,12 @@ class _Notes(Struct):
 def choose_kind(store: ClusterStore) -> None:
     """Note that the user has chosen the kind of a new cluster. Call it before its member starts."""
     store.save(LINK_NOTES, _Notes(is_kind_chosen=True))
+
+
+def has_newer_link(store: ClusterStore) -> bool:
+    """Whether this browser has opened a successor. Any holder of the key can have made that."""
+    secret = _secret_of(store.key)
+    return any(secret in one.load(LINK_NOTES, _Notes).earlier for one in store.others())
 
 
 class LinkRotation:
@@ -145,6 +152,10 @@ class LinkRotation:
         """The member that has closed this cluster."""
         self.left_behind: list[ClusterStore] = []
         """Earlier clusters and forks for which this device has pending changes."""
+        self.lacks_release = False
+        """Whether the journal of an earlier cluster or a fork needs another version of the page."""
+        self.is_address_private = False
+        """Whether the user has created the cluster, and has not left the page since."""
         self.error: RaftError | None = None
         """Why the last attempt at step 1 or 2 failed."""
 
@@ -335,7 +346,12 @@ class LinkRotation:
         return old.key in self._adopted or bool(old.load(LINK_NOTES, _Notes).adopted_by & ours)
 
     async def _adopt(self, old: ClusterStore) -> None:
-        if await self._copies.adopt(old, self.notes.earlier.get(_secret_of(old.key))):
+        try:
+            fits = await self._copies.adopt(old, self.notes.earlier.get(_secret_of(old.key)))
+        except MissingRelease:
+            self.lacks_release = True
+            return
+        if fits:
             self._adopted.add(old.key)
             notes = old.load(LINK_NOTES, _Notes)
             notes.adopted_by.add(_secret_of(self._store.key))
@@ -368,7 +384,9 @@ class LinkRotation:
         # The keepers may not have followed the link before this one yet.
         old_keys = [*self.notes.old_keys, self._store.key]
         kept = [key for key in old_keys if kind_of(key) is Kind.KEPT]
-        notes = _Notes(is_new=True, is_kind_chosen=True, old_keys=kept)
+        # "Invite" shows no link while the kind is undecided.
+        is_first = self.is_kind_undecided and self.is_address_private
+        notes = _Notes(is_new=True, is_first=is_first, is_kind_chosen=True, old_keys=kept)
         # If this step is being repeated, the notes there may have the key of an even newer link.
         if new.load(LINK_NOTES, _Notes) == _Notes() and not new.save(LINK_NOTES, notes):
             raise StorageFull("this browser has no space")

@@ -14,8 +14,9 @@ from wraft.storage.localstorage.unstable import free_space
 from wraft.transport.common import Durability, Kind
 from wraft.web import html as h
 from wraft.web._shell.model.borrowed_state import BorrowedState, Stopwatch
+from wraft.web._shell.model.deletions import Deletions
 from wraft.web._shell.model.keeping import Keeping
-from wraft.web._shell.model.link_rotation import LinkRotation
+from wraft.web._shell.model.link_rotation import LinkRotation, has_newer_link
 from wraft.web._shell.storage.cluster_store import MAX_TITLE, Evict, has_data
 from wraft.web._shell.ui import connection
 from wraft.web._shell.ui.bar import Actions, banners_view, bar_view, opening_view
@@ -99,6 +100,7 @@ class Presenter:
         )
         self._has_versions = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages cannot open a restored version."""
+        self._deletions = Deletions(lambda: node.contents, copies.daily.keep)
         self._last_status: Status | None = None
         self._searching = Stopwatch()
         self._borrowed: BorrowedState | None = None
@@ -114,6 +116,8 @@ class Presenter:
         :param is_new: this device has just made the data, so nobody else has it
         """
         document, node = self.document, self.node
+        # With `join`, the app may show the link itself.
+        self.rotation.is_address_private = is_new and bool(document.settings.entry)
         self.room.continue_changes()
         self.copies.watch(node, partial(self._restart, AfterStop.REJOIN))
         self._copy_dialogs.attach(self.room, on_add=self.rotation.succeed)
@@ -130,6 +134,8 @@ class Presenter:
         self.rotation.poll()
         if self.rotation.notes.is_new and not self.rotation.replacement(node.status()):
             self.invitation.open()
+            if self.rotation.notes.is_first:  # There is nothing to warn of, now or next time.
+                self.rotation.note(is_new=False)
         document.show("bar", self._view)
         if document.app is None:
             noun, follow = document.settings.noun, self.rotation.open
@@ -138,11 +144,18 @@ class Presenter:
 
     def close(self) -> None:
         """Stop drawing, because the member is stopping."""
+        self.on_leave()
         self._keep_title()
         self._borrowed = None
         self.rotation.close()
         self.room.pending.close()
         self.document.freeze()
+
+    def on_leave(self) -> None:
+        """The user has left the page, perhaps to send its address. It may never be polled again."""
+        self.rotation.is_address_private = False
+        if self._watches_deletions:
+            self._deletions.check(self.node.status())
 
     # --- changes --------------------------------------------------------------------------------
 
@@ -209,7 +222,9 @@ class Presenter:
         facts = self._facts()
         if self.keeping is not None and facts.has_pending and not document.is_hidden():
             self.keeping.placement.poll(status)
-        if facts.is_outdated:
+        if facts.old_link_lacks_release:
+            document.request_update(lacks_release=True)
+        elif facts.is_outdated:
             document.request_update(lacks_release=facts.lacks_release)
         if self._decide(facts) != self._drawn or self.invitation.is_open:
             document.redraw()
@@ -217,6 +232,13 @@ class Presenter:
     def _poll_versions(self, status: Status) -> None:
         if self._has_versions:
             self.copies.poll(lambda: self.node.contents, status)
+        if self._watches_deletions:
+            self._deletions.poll(status)
+
+    @property
+    def _watches_deletions(self) -> bool:
+        """Others can join a kept cluster, and clear it, before this device hears of them."""
+        return self._has_versions and (self.rotation.notes.was_shared or self.keeping is not None)
 
     def _keep_title(self) -> None:
         """Save the title of the page, if the app has changed it."""
@@ -264,6 +286,9 @@ class Presenter:
         notice = keeping and connection.keeper_notice(keeping, status, noun, is_gone=is_gone)
         peers = {} if has_app else self.network.direct.stats()
         versions = self.copies.set_aside() if link.left_behind else []
+        replacement = link.replacement(status)
+        # With `join` there is no overview in which to find a newer link.
+        seeks_link = bool(document.settings.entry) and (replacement == "closed" or has_waited)
         return Facts(
             status,
             noun,
@@ -288,7 +313,10 @@ class Presenter:
             is_kept=keeping is not None,
             keeper_error=notice or "",
             is_gone=is_gone,
-            replacement=link.replacement(status),
+            has_newer_copy=keeping is not None and keeping.has_newer_copy,
+            replacement=replacement,
+            has_newer_link=seeks_link and has_newer_link(self.store),
+            old_link_lacks_release=link.lacks_release,
             replaced_by=room.presence.names.get(link.initiator or ""),
             is_changing_kind=link.is_changing_kind,
             has_left_behind=bool(link.left_behind),

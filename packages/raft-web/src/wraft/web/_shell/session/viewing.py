@@ -7,7 +7,6 @@ import logging
 import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from wraft.core import RaftError, Refused, Role, Status, Viewer
@@ -20,6 +19,7 @@ from wraft.web import html as h
 from wraft.web._shell.model.daily_versions import DailyVersions
 from wraft.web._shell.model.identity import Directory
 from wraft.web._shell.session.room import BaseRoom
+from wraft.web._shell.storage.cluster_store import MAX_TITLE, ViewLink
 from wraft.web._shell.storage.data_file import decode_file, encode_file
 from wraft.web._shell.ui.bar import opening_view
 from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice
@@ -60,6 +60,7 @@ class Viewing:
         self._began = self._next_save = time.monotonic()
         self._saved_entry = (0, 0)  # its index and term
         self._area = area
+        self._link = ViewLink(str(key))
         with suppress(Exception):  # There may be no storage, no copy, or an unreadable one.
             versions = self._versions()
             versions.trim()
@@ -67,8 +68,7 @@ class Viewing:
             self._room.copy = decode_file(text, document.settings.name, page.make_state())
 
     def _versions(self) -> DailyVersions:
-        name = sha256(str(self.key).encode()).hexdigest()[:16]
-        return DailyVersions(self._area(), self._document.settings.name, lambda: [name])
+        return DailyVersions(self._area(), self._document.settings.name, lambda: [self._link.name])
 
     async def run(self, keepers: Sequence[str], platform: Platform, token: Token | None) -> None:
         """Show the data that the keepers at these URLs have, until the page is closed."""
@@ -93,7 +93,17 @@ class Viewing:
         self._choose_screen()
         self._document.redraw()
         with suppress(Exception):  # The app's code may raise, and the browser may refuse.
+            self._update_link()
             self._update_copy()
+
+    def _update_link(self) -> None:
+        document, app = self._document, self._document.settings.name
+        link = ViewLink(str(self.key), document.title[:MAX_TITLE])
+        if self._status.is_replaced:
+            link.forget(self._area(), app)
+        elif document.app is not None and link != self._link:
+            self._link = link
+            link.save(self._area(), app)
 
     def _update_copy(self) -> None:
         viewer, versions, now = self._viewer, self._versions(), time.monotonic()
@@ -146,6 +156,7 @@ class Viewing:
         line = h.p(
             h.span(class_=("lamp", is_live and "safe"), aria_hidden=True),
             h.span("You can only look. ", state, role="status", data_testid="view-bar"),
+            h.a(f"Your {self._noun}s", href="#overview", data_testid="overview"),
             class_="line viewing",
         )
         return h.section(line, class_="bar", aria_label="Status")

@@ -18,13 +18,14 @@ import time
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
+from hashlib import sha256
 from typing import Any, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from wraft.core import Node, OperationRefused, Status, StorageError
-from wraft.core.errors import JournalDamaged, StorageFull, Superseded, UnsupportedVersion
+from wraft.core.errors import JournalDamaged, MissingRelease, StorageFull, Superseded
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
 from wraft.core.unstable import CLOSED, Contents
@@ -48,6 +49,8 @@ _BOOKMARK: Final = "raft-web/{app}/{name}"
 """A `Bookmark` as JSON. `_static/last_view.js` finds it before Python runs."""
 _LAST_VIEW: Final = "raft-web/{app}/{name}/view"
 """What the app showed last. `_static/last_view.js` writes it."""
+_VIEW_LINK: Final = "raft-web-viewed/{app}/{name}"
+"""A `ViewLink` as JSON."""
 _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 """Followed by a number: an item of the `PendingChangeStore`."""
 _NAMES: Final = "raft-web-names/{app}/{name}"
@@ -98,6 +101,25 @@ class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
     moved_to: str = ""  # the key of the new link that has replaced this one; `used` is 0 then
     is_hidden: bool = False  # It is listed and deleted as a part of the cluster `moved_to`.
     is_chosen: bool = False  # It was made here, or the user has opened it from the overview.
+
+
+class ViewLink(msgspec.Struct, frozen=True):
+    """A view-only link that this browser has opened."""
+
+    key: str
+    title: str = ""
+
+    @property
+    def name(self) -> str:
+        """Takes the place of the cluster name, which a viewer does not know."""
+        return sha256(self.key.encode()).hexdigest()[:16]
+
+    def save(self, area: Area, app: str) -> None:
+        """List it in the overview, if the browser has space."""
+        _put(area, _VIEW_LINK.format(app=app, name=self.name), msgspec.json.encode(self).decode())
+
+    def forget(self, area: Area, app: str) -> None:
+        area.removeItem(_VIEW_LINK.format(app=app, name=self.name))
 
 
 class ClusterStore:
@@ -161,10 +183,10 @@ class ClusterStore:
                 with suppress(OperationRefused):  # It was not a member. The copy may raise too.
                     await force_new_cluster(copy, member, others_are_lost=True)
                 node = await stack.enter_async_context(new_node(storage=copy))
-                if is_partly_unreadable(node.status()):
+                if is_partly_unreadable(node.status()) and not node.status().state.missing_release:
                     raise
             if (state := node.status().state).missing_release:
-                raise UnsupportedVersion(state.error)
+                raise MissingRelease(str(state.error), state.missing_release)
             closer = node.admin.metadata.get(CLOSED)
             is_continued = closer is not None and closer.decode("latin-1") == unless_closed_by
             return None if is_continued else node.salvage()[0]
@@ -448,6 +470,7 @@ class StoredCluster(NamedTuple):
     name: str
     bookmark: Bookmark | None
     size: int  # bytes on disk plus code units of local storage
+    view_link: ViewLink | None = None
 
 
 async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
@@ -468,6 +491,11 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
         for name in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
         if not (name in bookmarks and bookmarks[name].is_hidden)
     ]
+    for item in keys_under(area, _VIEW_LINK.format(app=app, name="")):
+        with suppress(msgspec.MsgspecError):
+            link = JsonDecoder(ViewLink).decode(area.getItem(item))
+            size = usage(area, DAILY_VERSIONS.format(app=app, name=link.name))
+            found.append(StoredCluster(link.name, None, size, link))
     return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))
 
 

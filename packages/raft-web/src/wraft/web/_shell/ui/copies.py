@@ -97,8 +97,8 @@ class CopyDialogs:
         content = (
             h.h2("Earlier versions", id="raft-versions"),
             h.p(
-                f"This device keeps a version for each day on which you open this {noun}, for a "
-                "month and while it has space.",
+                f"This device keeps a version from each day you open this {noun}, and from before "
+                "others delete a lot. They stay a month, if there is space.",
                 not self._listed and " It has none at the moment.",
             ),
             h.ul(map(self._row, self._listed), class_="rows"),

@@ -171,9 +171,10 @@ class Invitation:
         )
 
     def _moves(self) -> h.Element:
-        leave = partial(self._new_link.change_kind, Kind.DEVICES)
+        # It always asks first: this dialog shows the links, and no device knows who views them.
+        leave = partial(self._new_link.open, Kind.DEVICES)
         return h.p(
-            bool(self._keeping) and button("Keep it only on our devices", "change-kind", leave),
+            bool(self._keeping) and button("Keep it only on our devices…", "change-kind", leave),
             button("Make a new link…", "new-link", self._ask_for_new_link),
             class_="actions",
         )

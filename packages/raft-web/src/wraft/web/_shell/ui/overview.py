@@ -15,7 +15,7 @@ from wraft.transport.common.unstable import durability_of, kind_of, parse_invita
 from wraft.web import html as h
 from wraft.web._shell.model.copies import open_copy
 from wraft.web._shell.model.identity import make_owner
-from wraft.web._shell.model.link_rotation import choose_kind
+from wraft.web._shell.model.link_rotation import choose_kind, has_newer_link
 from wraft.web._shell.page.urls import find_view_key, format_fragment, is_owner_link
 from wraft.web._shell.storage.cluster_store import (
     ClusterStore,
@@ -74,6 +74,7 @@ class Overview:
         self._make_state = make_state
         self._entered = False
         self._stored: list[StoredCluster] = []
+        self._old_links: list[StoredCluster] = []
         self._durability = document.settings.durability
         self._invalid_links: list[str] = []
         """What the user has tried to open. The last one stays in the field."""
@@ -81,30 +82,51 @@ class Overview:
     async def show(self) -> None:
         """Show the overview, unless the user enters a cluster while the stored ones are read."""
         self._stored = await self._clusters()
+        self._old_links = [one for one in self._stored if self._is_old_link(one)]
         if not self._entered:
             self._document.show("overview", self._view)
             self._document.show_screen("overview")
 
+    def _is_old_link(self, cluster: StoredCluster) -> bool:
+        if (bookmark := cluster.bookmark) is None:
+            return False
+        return bool(bookmark.moved_to) or has_newer_link(self._store(bookmark.key))
+
     def _view(self) -> h.Child:
-        noun, rows = self._document.settings.noun, [self._row(one) for one in self._stored]
+        noun = self._document.settings.noun
+        rows = [self._row(one) for one in self._stored if one not in self._old_links]
+        old_links = bool(self._old_links) and h.details(
+            h.summary("Old links", data_testid="old-links"),
+            h.ul(map(self._row, self._old_links), class_="rows"),
+        )
         clear = button(f"Delete all {noun}s from this browser", "clear-storage", self._ask_to_clear)
         return (
-            h.div(h.ul(rows, class_="rows", data_field="stored"), class_="card", hidden=not rows),
+            h.div(
+                h.ul(rows, class_="rows", data_field="stored"),
+                old_links,
+                class_="card",
+                hidden=not self._stored,
+            ),
             self._new_card(noun),
             self._join_card(),
-            h.p(clear, class_="buttons", hidden=not rows),
+            h.p(clear, class_="buttons", hidden=not self._stored),
         )
 
     def _row(self, cluster: StoredCluster) -> h.Element:
         size, title, bookmark = size_text(cluster.size), self._title(cluster), cluster.bookmark
         ask = partial(self._ask_to_clear, cluster.name)
         delete = button("✕", "delete", ask, "", aria_label=f"Delete {title}")
+        if cluster.view_link is not None:
+            view = partial(self._join, cluster.view_link.key)
+            open_ = button("Open", "continue", view, "", aria_label=f"Open {title}, view only")
+            actions = h.span(open_, delete, class_="actions")
+            return h.li(h.span(h.b(title), h.small("View only")), actions, key=cluster.name)
         if bookmark is None:
             text = h.span("Never opened here", h.small(f"{size}. Its link opens it"))
             return h.li(text, delete, key=cluster.name)
         when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "unused"
         when = when if bookmark.is_chosen else f"from a link that you opened, {when}"
-        when = "old link" if bookmark.moved_to else when
+        when = "old link" if cluster in self._old_links else when
         note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
         if self._document.settings.keepers:
             note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"
@@ -273,7 +295,8 @@ class Overview:
         return [one for one in found if name in (None, one.name)]
 
     def _title(self, cluster: StoredCluster) -> str:
-        title = cluster.bookmark.title if cluster.bookmark else ""
+        link = cluster.bookmark or cluster.view_link
+        title = link.title if link else ""
         return title or self._document.settings.title
 
 

@@ -51,6 +51,7 @@ class Facts(NamedTuple):
     is_kept: bool = False  # They should have the data.
     keeper_error: str = ""  # why they store no changes
     is_gone: bool = False  # They no longer have a copy.
+    has_newer_copy: bool = False  # Theirs is from a later forced recovery than this device's.
 
     replacement: Replacement | None = None
     replaced_by: str | None = None  # a person's name
@@ -61,6 +62,8 @@ class Facts(NamedTuple):
     has_left_behind: bool = False  # pending changes under another link
     has_old_version: bool = False  # of that link's journal, on which those changes may build
     offers_new_link: bool = False
+    has_newer_link: bool = False  # This browser has opened a link that claims to replace this one.
+    old_link_lacks_release: bool = False  # This page cannot read another link's journal.
 
     estimate: StorageEstimate = StorageEstimate()
     local_space: int | None = None  # free code units of local storage, if the journal is there
@@ -167,6 +170,15 @@ _SET_ASIDE: Final[dict[str, str]] = {
     "unstored": "This browser has no space to keep this version aside. Save it as a file.",
 }
 
+# No button opens it: somebody who was locked out can also make a link that claims to be newer.
+_NEWER_LINK: Final = "You have already opened a newer link: see “Your {noun}s”."
+_UPDATE_ADVICE: Final[dict[Update, str]] = {
+    "checking": "Updating…",
+    "stale": "They stay on this device. Please tell the site's owner.",
+    "failed": "Check your connection.",
+    "manual": "Reload it.",
+}
+
 
 def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
     """Yield the problems that somebody must solve."""
@@ -179,6 +191,10 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
         yield Banner("restored", text, {"rejoin": "Continue"}, error=saving.text)
     elif status.stopped_by(Removed):
         yield Banner("removed", _REMOVED, {"rejoin": "Join again"}, "halted", error=saving.text)
+    elif facts.has_newer_copy and not (status.error or facts.replacement):
+        text = _RESTORED.format(noun=noun)
+        error = f"The server has another version of this {noun}."
+        yield Banner("restored", text, {"rejoin": "Continue"}, error=error)
     error = stopped_notice(status) or _outdated_notice(facts)
     if text := error or _mismatch_notice(status):
         yield Banner("problem", text, kind="halted", error=error)
@@ -225,7 +241,9 @@ def _delays(facts: Facts) -> Iterator[Banner]:
 
 def _paused(facts: Facts) -> Banner:
     text = f"This {facts.noun} is paused until the others open it again."
-    if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
+    if facts.has_newer_link:
+        text = f"This {facts.noun} is paused. {_NEWER_LINK.format(noun=facts.noun)}"
+    elif not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
         text += " If they have it open, ask whether they have a newer link."
     buttons = {"continue-alone": "Are the others not coming back?"}
     if facts.has_keepers and facts.is_owner:
@@ -251,6 +269,9 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
             "who has this link will see them."
         )
         yield Banner("left-behind", text, {"add-left-behind": "Add them"})
+    if is_usable and facts.old_link_lacks_release:
+        text = "Changes under your old link need another version of this page."
+        yield Banner("old-link-outdated", f"{text} {_UPDATE_ADVICE[facts.update]}")
     if is_usable and facts.awaits_keepers:
         text = "The server has not followed the new link yet. Keep this page open."
         yield Banner("old-link-open", text)
@@ -289,6 +310,8 @@ def _replaced_notice(facts: Facts) -> str:
         return f"This device cannot use the new link: {why}. Nothing is lost: {file}"
     if facts.replacement == "moving":
         return "Moving to a new link…"
+    if facts.has_newer_link:
+        return f"This is the old link. {_NEWER_LINK.format(noun=noun)}"
     pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
     return (
         f"{facts.replaced_by or 'Somebody'} made a new link for this {noun}. This one shows "

@@ -1,0 +1,74 @@
+"""A device keeps the version from just before a large deletion."""
+
+import asyncio
+import json
+
+import msgspec
+import pytest
+
+from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
+from tests.waiting import eventually
+from wraft.core import Context
+
+
+class Items(msgspec.Struct):
+    items: list[str] = []
+
+    @property
+    def total(self) -> int:
+        return len(self.items)
+
+    def apply(self, command: Add, context: Context) -> None:
+        self.items = ["x" * 40] * (self.total + command.amount)
+
+
+@pytest.fixture
+async def pair(devices: Devices, monkeypatch: pytest.MonkeyPatch) -> tuple[Browser, Browser]:
+    monkeypatch.setattr(CounterApp, "make_state", lambda _: Items())
+    bob, ann = await devices.add(bootstrap=True), await devices.add()
+    await ann.app.member.propose(Add(0))
+    ann.session.poll()  # An empty list gets no daily version.
+    return ann, bob
+
+
+def versions(browser: Browser) -> list[int]:
+    daily = browser.session.copies.daily
+    return [len(json.loads(daily.read(one))["state"]["items"]) for one in daily.items()]
+
+
+async def change(author: Browser, amount: int, reader: Browser) -> None:
+    await author.app.member.propose(Add(amount))
+    await eventually(lambda: reader.app.member.state == author.app.member.state)
+
+
+@pytest.mark.parametrize(
+    "amounts, pause, kept",
+    [
+        ([3, -3], 1, [3]),
+        ([9, *[-1] * 9], 1, [9]),
+        ([9, *[-1] * 9], 61, []),
+        ([9, -2], 1, []),
+        ([9, -2, 1, -8], 1, [8]),
+        ([3, -3, 4, -4], 1, [4, 3]),
+    ],
+)
+async def test_one_version_is_kept_from_before_each_large_deletion(
+    pair: tuple[Browser, Browser], amounts: list[int], pause: float, kept: list[int]
+) -> None:
+    ann, bob = pair
+    for amount in amounts:
+        await change(bob, amount, ann)
+        await asyncio.sleep(pause)
+        ann.session.poll()
+    assert versions(ann) == kept
+
+
+async def test_a_page_that_closes_right_after_the_deletion_keeps_the_version(
+    devices: Devices, pair: tuple[Browser, Browser]
+) -> None:
+    ann, bob = pair
+    await change(ann, 3, bob)
+    ann.session.poll()
+    await change(bob, -3, ann)
+    await devices.reload(ann)
+    assert versions(ann) == [3]
