@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from unittest.mock import patch
 
 import pytest
 from msgspec.structs import replace
@@ -16,6 +17,7 @@ from wraft.core.errors import StorageInUse
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
 from wraft.transport.common.unstable import parse_invitation
+from wraft.web._shell.session.presenter import Presenter
 
 
 @pytest.fixture
