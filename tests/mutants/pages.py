@@ -343,6 +343,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "",
     ),
     Mutant(
+        "the version from after a large deletion is kept",
+        "test_one_version_is_kept_from_before_each_large_deletion",
+        "web/_shell/model/deletions.py",
+        "self._keep(before.contents)",
+        "self._keep(sample.contents)",
+    ),
+    Mutant(
         "the only text of an element is set as HTML",
         "test_text_is_never_html",
         "web/_static/view.mjs",
