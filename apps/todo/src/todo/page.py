@@ -52,7 +52,9 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
         hidden=empty,
     )
     top = header(room) if room.can_write else empty and h.p("The list is empty.", class_="empty")
-    paper = h.div(top, items, empty or footer(active, completed, room), class_="paper")
+    paper = h.div(
+        top, items, undo_offer(room), empty or footer(active, completed, room), class_="paper"
+    )
     look = ["todoapp", not room.can_write and "read-only"]
     return h.main(heading(state.name, room), paper, class_=look), CREDITS
 
@@ -85,7 +87,7 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
 
 
 def header(room: Room[TodoState]) -> h.Element:
-    """Why a text is too long, the input for new items, and the offer to undo the latest action."""
+    """Why a text is too long, and the input for new items."""
     window = room.local(Window)
     notice = too_long(window.edit.text if window.edit else window.typed)
     field = text_input(
@@ -102,14 +104,19 @@ def header(room: Room[TodoState]) -> h.Element:
     )
     # The input keeps the focus, so that a phone's keyboard stays open for the next item.
     add = h.button("Add", class_="add", on_mousedown=h.with_event(lambda e: e.preventDefault()))
-    undo = button("Undo", on_click=partial(actions.undo, room))
-    offer = (h.span(window.undo[-1].text), " ", undo) if window.undo else None
     return h.header(
         h.p(notice or None, class_="notice", id="todo-notice", role="status"),
         h.form(field, add, on_submit=partial(actions.add, room)),
-        h.p(offer, class_="undo", role="status", hidden=not offer),
         class_="header",
     )
+
+
+def undo_offer(room: Room[TodoState]) -> h.Element:
+    """The offer to undo the latest action."""
+    offers = room.local(Window).undo
+    undo = button("Undo", on_click=partial(actions.undo, room))
+    offer = (h.span(offers[-1].text), " ", undo) if offers else None
+    return h.p(offer, class_="undo", role="status", hidden=not offer)
 
 
 def filtered(

@@ -178,7 +178,7 @@ class Room(Protocol[T_co]):
         """
 
     def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
-        """Show a confirmation dialog, and return whether the user chose the `yes` button."""
+        """Ask before a destructive action, and return whether the user chose the red `yes`."""
 
     def send_message(self, data: bytes, to: str | None = None) -> None:
         """Send data to everyone else or to one person, at most once. See `Node.send_message`."""

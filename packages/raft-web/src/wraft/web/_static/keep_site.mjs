@@ -112,7 +112,7 @@ function checkSoon() {
 function warnOfAltered(path) {
   warning.querySelector("span").textContent =
     `This site cannot be saved for offline use, because its host alters ${path.split("/").pop()}. ` +
-    "Its owner should turn off minification, or upload the site again.";
+    "Its owner should turn off minification, or upload again.";
   warning.querySelector("button").onclick = () => warning.remove();
 }
 

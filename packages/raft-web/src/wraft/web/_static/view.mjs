@@ -120,6 +120,8 @@ function submission(form) {
 const GROUP_SIZE = 32; // rows; a group is split when it has twice as many
 const lists = new WeakMap(); // the rows of each list
 
+const isRendered = (row) => row.checkVisibility?.({ contentVisibilityAuto: true }) ?? true;
+
 function createGroup() {
   const group = Object.assign(document.createElement("div"), { role: "none" });
   // The clip margin leaves room for bullets and focus rings.
@@ -131,6 +133,12 @@ function createGroup() {
 function moveRow(row, group, next) {
   if (row.isConnected && group.moveBefore) group.moveBefore(row, next);
   else group.insertBefore(row, next);
+}
+
+// A skipped group keeps its last height, and would move the page when it comes into view later.
+function remeasure(group) {
+  group.style.contentVisibility = "visible";
+  requestAnimationFrame(() => requestAnimationFrame(() => (group.style.contentVisibility = "auto")));
 }
 
 function balanceGroups(list) {
@@ -162,7 +170,10 @@ function drawRows(list, nodes, child) {
     return row.root.firstChild ? Object.assign(row, { dom: row.root.firstChild, index: -1 }) : row;
   });
   const staying = new Set(drawn);
-  for (const row of old) if (!staying.has(row)) row.dom.remove();
+  const leaving = old.filter((row) => !staying.has(row)).map((row) => row.dom);
+  const skipped = leaving.filter((dom) => dom.isConnected && !isRendered(dom));
+  new Set(skipped.map((dom) => dom.parentNode)).forEach(remeasure);
+  for (const dom of leaving) dom.remove();
   let previous = rows[start - 1]?.dom;
   let last = -1; // the old index of the last row that has stayed in place
   for (const [place, { dom, index }] of drawn.entries()) {
@@ -220,21 +231,21 @@ function outline(node) {
 // If the user's own click removed a row, that is the second half of a double click. Not every
 // browser counts taps in `detail`, so those are timed here.
 const DOUBLE_TAP = { milliseconds: 400, pixels: 24 };
-// After anybody else's change, it is a click that comes too soon for the user to have reacted.
+// If a row could not be kept in place, it is a click too soon for the user to have reacted.
 const REACTION_TIME = 600; // milliseconds
 
 const isNear = (one, other) => Math.hypot(one.x - other?.x, one.y - other?.y) < DOUBLE_TAP.pixels;
 
 const measureRows = (root) =>
   [...root.querySelectorAll("li, tr")]
-    .filter((row) => row.checkVisibility?.({ contentVisibilityAuto: true }))
+    .filter(isRendered)
     .map((row) => ({ row, box: row.getBoundingClientRect() }));
 
 const rowAt = (rows, { x, y }) =>
   rows.findLast(({ box }) => box.left <= x && x < box.right && box.top <= y && y < box.bottom)?.row;
 
-// Ignores such clicks. Returns a function to call before a drawing that the user did not cause,
-// which returns one to call after it.
+// Ignores such clicks. Returns a function to call after a change that the user did not cause,
+// with the rows as they were measured before it.
 function ignoreStrayClicks(root) {
   let lastClick, mouse, isTouch;
   let shifts = []; // where the rows and the mouse were before each drawing that moved rows
@@ -269,16 +280,109 @@ function ignoreStrayClicks(root) {
   });
   listen("click", check);
   listen("dblclick", check);
-  return () => {
-    const rows = measureRows(root);
+  return (rows) => {
     const hasMoved = ({ row, box }) => {
       const now = row.getBoundingClientRect();
       return now.x !== box.x || now.y !== box.y || now.height !== box.height;
     };
-    return () => {
-      if (rows.some(hasMoved)) shifts = [...recentShifts(), { rows, mouse, time: performance.now() }];
-    };
+    if (rows.some(hasMoved)) shifts = [...recentShifts(), { rows, mouse, time: performance.now() }];
   };
+}
+
+// Other people's changes do not move the rows on the screen: the page scrolls along with them, and
+// a removed row leaves a gap until the user pauses. The browsers' own scroll anchoring holds only
+// one element, fails at both ends of the page, and is missing in Safari.
+const PAUSE = 3000; // milliseconds
+
+// Applies a style until the result is cancelled. The attribute `style` belongs to the view.
+const holdStyle = (element, style) => element.animate([style, style], { fill: "both" });
+
+function scrollsWithPage(element) {
+  if (!element || element === document.body) return true;
+  const { position, overflowY } = getComputedStyle(element);
+  if (/fixed|sticky/.test(position) || /auto|scroll/.test(overflowY)) return false;
+  return scrollsWithPage(element.parentElement);
+}
+
+const isOnScreen = ({ box }) => box.bottom > 0 && box.top < innerHeight;
+const isStacked = ({ row }) => row.offsetHeight > 0 && getComputedStyle(row).display !== "inline";
+const shiftOf = ({ row, box }) => row.getBoundingClientRect().top - box.top;
+
+// The first row that is still just above its successor: the page must not follow a reordered one.
+const findAnchor = (rows) =>
+  rows.find((one, index) => {
+    const next = rows[index + 1] ?? one;
+    const approach = shiftOf(one) - shiftOf(next);
+    return -1 < approach && approach <= next.box.top - one.box.top;
+  });
+
+// Keeps a page that has shrunk long enough for the scroll position `top`, until the user scrolls up.
+let extension;
+
+function extendPage(top) {
+  extension?.style.cancel();
+  const minHeight = `${top + innerHeight}px`;
+  extension = top > 0 ? { top, style: holdStyle(document.documentElement, { minHeight }) } : undefined;
+}
+
+addEventListener("scroll", () => scrollY < extension?.top - 1 && extendPage(scrollY));
+
+function scrollAlong(anchor) {
+  const shift = shiftOf(anchor);
+  if (Math.abs(shift) < 1) return;
+  const top = scrollY + shift;
+  extendPage(top);
+  scrollTo({ top, behavior: "instant" });
+}
+
+// Returns a function to call before a drawing, which returns one to call after it.
+function keepRowsInPlace(root) {
+  const noteShift = ignoreStrayClicks(root);
+  const gaps = [];
+  let pauseTimer;
+
+  function leaveGaps(rows) {
+    if (rows.some(({ row, box }) => row.getBoundingClientRect().x !== box.x)) return; // a grid
+    for (const one of rows) {
+      if (shiftOf(one) > -1) continue;
+      const margin = parseFloat(getComputedStyle(one.row).marginTop) - shiftOf(one);
+      gaps.push(holdStyle(one.row, { marginTop: `${margin}px` }));
+      if (gaps.length === 1) awaitPause();
+    }
+  }
+
+  function awaitPause() {
+    clearTimeout(pauseTimer);
+    if (gaps.length) pauseTimer = setTimeout(closeGaps, PAUSE);
+  }
+
+  function closeGaps() {
+    const restore = watch({ isOwn: false });
+    for (const gap of gaps.splice(0)) gap.cancel();
+    restore?.();
+  }
+
+  function watch({ isOwn }) {
+    if (document.hidden || (isOwn && !extension)) return undefined;
+    const rows = measureRows(root);
+    const seen = rows.filter(isOnScreen);
+    const isScrolled = seen.length > 0 && scrollY > 0; // At the top, new rows should come into view.
+    return () => {
+      const staying = seen.filter(isStacked);
+      const isEmptied = extension && seen.length > 0 && !measureRows(root).filter(isOnScreen).some(isStacked);
+      if (isEmptied) extendPage(0); // Otherwise the user would look at a blank screen.
+      if (isOwn) return;
+      const anchor = findAnchor(staying);
+      if (anchor && scrollsWithPage(anchor.row)) {
+        if (isScrolled) scrollAlong(anchor);
+        if (seen.some(({ row }) => !row.isConnected)) leaveGaps(staying);
+      }
+      noteShift(rows);
+    };
+  }
+
+  root.addEventListener("pointerdown", awaitPause, { capture: true });
+  return watch;
 }
 
 // Returns the function that takes the JSON of `wraft.web._view.rendering.Encoder`.
@@ -287,6 +391,7 @@ export function mount(root, onEvent) {
   const focused = new WeakMap(); // the last `autofocus` of each DOM node
   let afterDrawing; // a list while Preact draws
   let typedIn; // the field whose handler runs
+  let address = location.hash; // at the last drawing
   let composing; // the field in which an input method is open
 
   const resolve = (node) => {
@@ -362,7 +467,7 @@ export function mount(root, onEvent) {
     if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
   }
 
-  const watchRows = ignoreStrayClicks(root);
+  const watchRows = keepRowsInPlace(root);
   root.addEventListener("compositionstart", ({ target }) => (composing = target));
   root.addEventListener("compositionend", () => (composing = undefined));
 
@@ -405,7 +510,8 @@ export function mount(root, onEvent) {
     const active = document.activeElement;
     const usesKeys = root.contains(active) && active.matches(":focus-visible");
     const around = usesKeys ? surroundings(active, root) : [];
-    const noteShift = typedIn || document.hidden ? undefined : watchRows();
+    const restoreRows = watchRows({ isOwn: Boolean(typedIn) || address !== location.hash });
+    address = location.hash;
     const then = (afterDrawing = []);
     try {
       const view = resolve(nodes);
@@ -417,8 +523,8 @@ export function mount(root, onEvent) {
       afterDrawing = undefined;
       noteOwnNodes();
     }
+    restoreRows?.(); // first, because moving the focus may scroll on purpose
     for (const step of then) step();
     if (!active?.isConnected) focusFirst(around);
-    noteShift?.();
   };
 }

@@ -5,7 +5,6 @@ from typing import Any
 
 from wraft.core import StorageError
 from wraft.storage.indexeddb._browser import Browser, storage_error
-from wraft.storage.indexeddb._connection import open_connection
 from wraft.storage.indexeddb._journal import (
     JOURNAL,
     PURPOSES,
@@ -30,19 +29,12 @@ async def find_member(
     return only_member(app, sorted(name.member for name in names if name.purpose == purpose))
 
 
-async def usage(browser: Browser, app: str) -> dict[str, int]:
-    """Return each cluster's total size in bytes, excluding the browser's overhead.
-
-    Reads all databases of the app. Unreadable ones count as 0.
+async def clusters(browser: Browser, app: str) -> set[str]:
+    """Return the names of the app's clusters that have a database.
 
     :raises StorageError: the browser does not list its databases
     """
-    names = await _databases(browser, app_prefix(app))
-    sizes = await asyncio.gather(*(_size(browser, str(name)) for name in names))
-    sums: dict[str, int] = {}
-    for name, size in zip(names, sizes, strict=True):
-        sums[name.cluster_name] = sums.get(name.cluster_name, 0) + size
-    return sums
+    return {name.cluster_name for name in await _databases(browser, app_prefix(app))}
 
 
 async def clear(browser: Browser, app: str, cluster_name: str, *purposes: str) -> None:
@@ -56,24 +48,6 @@ async def clear(browser: Browser, app: str, cluster_name: str, *purposes: str) -
     for name in await _databases(browser, cluster_prefix(app, cluster_name)):
         if name.purpose in (purposes or PURPOSES):
             await _remove(browser, str(name))
-
-
-async def _size(browser: Browser, name: str) -> int:
-    def ignore(_error: StorageError) -> None:
-        """Nothing is written here, and the connection closes automatically when it must."""
-
-    try:
-        # `create=False`, or a cluster that was just cleared would reappear as a member without
-        # data.
-        connection = await open_connection(
-            browser, name, on_lost=ignore, on_aborted=ignore, create=False
-        )
-        try:
-            return sum(map(len, await connection.read(name)))
-        finally:
-            connection.close()
-    except StorageError:
-        return 0
 
 
 async def _databases(browser: Browser, prefix: str) -> list[DatabaseName]:

@@ -360,7 +360,9 @@ class Presenter:
 
     def _ask_to_accept_replay(self) -> None:
         lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)
-        question = Question("Keep the data as you see it now?", lines, "Keep it", "Wait")
+        question = Question(
+            "Keep the data as you see it now?", lines, "Keep it", "Wait", is_destructive=True
+        )
         accept = partial(self.node.admin.take_snapshot, accept_replay=True)
         self.document.dialog.ask(question, accept)
 

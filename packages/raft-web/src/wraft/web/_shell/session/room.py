@@ -43,7 +43,7 @@ class BaseRoom:
 
     def __init__(self, document: Document, key: str, route: str, now: Callable[[], float]) -> None:
         self.route = route
-        self.confirm = document.dialog.confirm
+        self.confirm = partial(document.dialog.confirm, is_destructive=True)
         self.refresh = document.refresh_app
         self.cancel_refresh = document.cancel_refresh
         self.report = document.report

@@ -30,8 +30,8 @@ from wraft.core.recovery import force_new_cluster
 from wraft.core.unstable import CLOSED, Contents
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser, IndexedDbStorage
-from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, cluster_prefix, journal_prefix
-from wraft.storage.localstorage import Area, LocalStorage, usage
+from wraft.storage.indexeddb.unstable import BACKUP, JOURNAL, SYNCED, journal_prefix
+from wraft.storage.localstorage import Area, LocalStorage
 from wraft.storage.localstorage.unstable import find_member, keys_under
 from wraft.transport.common import Durability, JsonDecoder, cluster_name
 from wraft.transport.common.unstable import durability_of, kind_of
@@ -447,25 +447,18 @@ class StoredCluster(NamedTuple):
 
     name: str
     bookmark: Bookmark | None
-    size: int  # bytes on disk plus code units of local storage
 
 
 async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
-    """Return all stored clusters of `app`, the last used one first. Reads all of their data.
+    """Return all stored clusters of `app`, the last used one first.
 
     :raises StorageError: the browser refuses to list its databases
     """
     bookmarks = bookmarks_of(area, app)
-    on_disk = await indexeddb.usage(browser, app)
+    on_disk = await indexeddb.clusters(browser, app)
     found = [
-        StoredCluster(
-            name,
-            bookmarks.get(name),
-            on_disk.get(name, 0)
-            + usage(area, cluster_prefix(app, name))
-            + usage(area, _BOOKMARK.format(app=app, name=name)),
-        )
-        for name in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
+        StoredCluster(name, bookmarks.get(name))
+        for name in {*localstorage.clusters(area, app), *on_disk, *bookmarks}
         if not (name in bookmarks and bookmarks[name].is_hidden)
     ]
     return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 
 from wraft.web import html as h
-from wraft.web._shell.ui.messages import button
+from wraft.web._shell.ui.messages import button, more_view
 from wraft.web._shell.ui.saving import Saving
 from wraft.web._shell.ui.screen import Banner, Opening
 
@@ -19,6 +19,7 @@ def banners_view(label: str, banners: Sequence[Banner], actions: Actions) -> h.E
         role = "alert" if banner.kind == "halted" else "status"
         return h.div(
             banner.text and h.span(banner.text, banner.links_to_check and (" ", _why()), role=role),
+            more_view(banner.more),
             bool(buttons) and h.span(buttons, class_="actions"),
             class_=("banner", banner.kind),
             data_testid=banner.name,

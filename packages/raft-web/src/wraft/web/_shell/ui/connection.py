@@ -23,10 +23,7 @@ UNREACHABLE: Final = (
 )
 """From here, a frozen page and a blocked connection look the same."""
 
-INCOMPATIBLE: Final = (
-    "Another device shows another version of this page, and the two do not understand each other. "
-    "Reload the older one. Nothing is lost."
-)
+INCOMPATIBLE: Final = "Another device shows another version of this page. Reload the older one."
 """Rare: different builds work together as long as they speak the same versions of the protocols."""
 
 
@@ -66,14 +63,11 @@ class ConnectionFailures:
         """
         if introducer == "refused":
             why = (reason or "it gives no reason").rstrip(".")
-            return f"The meeting server, which connects the devices, refuses this one: {why}."
+            return f"The meeting server refuses this device: {why}."
         if introducer == "lost" and offline:
             return OFFLINE
         if introducer == "lost":
-            return (
-                "The meeting server, which connects the devices, cannot be reached. Check your "
-                "internet connection. This page retries automatically."
-            )
+            return "The meeting server cannot be reached. Check your internet connection."
         return UNREACHABLE if self._unreachable else ""
 
 
@@ -82,8 +76,7 @@ def event_notice(event: TransportEvent) -> str:
     if isinstance(event, NotAuthenticated):
         return (
             "A message was ignored, because its sender did not prove that it has this link. "
-            "Nothing is lost. If another device shows an older version of this page, reload it "
-            "there. Otherwise somebody changes messages on the way."
+            "If another device shows an older version of this page, reload it there."
         )
     if isinstance(event, ConnectionFailed) and event.reason is LossReason.INCOMPATIBLE:
         return INCOMPATIBLE
@@ -103,7 +96,7 @@ def no_webrtc_notice(status: Status, noun: str) -> str:
     advice = "Open the link in another browser."
     if status.leader == status.node_id:  # It has the data, and needs no other device.
         advice = f"To share this {noun}, save it as a file and open that in another browser."
-    return f"This browser cannot connect to other devices directly (it has no WebRTC). {advice}"
+    return f"This browser cannot connect directly (it has no WebRTC). {advice}"
 
 
 def keeper_notice(keeping: Keeping, status: Status, noun: str, *, is_gone: bool) -> str:
@@ -129,4 +122,10 @@ def other_copy_question(noun: str) -> Question:
         "To see it, open the link on a device that has never had it.",
         "If you replace it, the changes that only that version has are deleted on the server.",
     )
-    return Question("Replace the copy on the server?", lines, "Replace it", "Change nothing")
+    return Question(
+        "Replace the copy on the server?",
+        lines,
+        "Replace it",
+        "Change nothing",
+        is_destructive=True,
+    )

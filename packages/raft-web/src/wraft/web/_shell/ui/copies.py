@@ -183,5 +183,6 @@ class CopyDialogs:
             ("Anything only in that version is lost permanently, unless you saved it as a file.",),
             confirm="Delete",
             cancel="Keep it",
+            is_destructive=True,
         )
         self._document.dialog.ask(question, partial(self._copies.delete, version))

@@ -116,14 +116,8 @@ Update = Literal["checking", "stale", "failed", "manual"]
 
 _OUTDATED: Final[dict[Update, str]] = {
     "checking": ". Updating…",
-    "stale": (
-        ", which this site does not have. Nothing is lost, but you may not see everything, and "
-        "changes stay pending until the site's owner publishes that version. Please tell them."
-    ),
-    "failed": (
-        ", which could not be downloaded. Nothing is lost. Check your connection. This page keeps "
-        "trying."
-    ),
+    "stale": (", which this site does not have. Nothing is lost. Please tell its owner."),
+    "failed": ", which could not be downloaded. Nothing is lost. Check your connection.",
     "manual": ". Reload the page. Nothing is lost.",
 }
 
@@ -132,14 +126,13 @@ def outdated_notice(update: Update, *, lacks_release: bool, is_stuck: bool = Fal
     """Why this page shows no newer changes, and what happens next."""
     if is_stuck:
         return (
-            "This page cannot carry out one of the changes. What you see is out of date. Reload "
-            "the page: there may be a newer version."
+            "This page cannot carry out one of the changes, so it is out of date. Reload the page."
         )
     if lacks_release or update == "manual":
         return f"The saved data needs another version of this page{_OUTDATED[update]}"
     return (
         "This version of the page cannot read the saved data, so the view may be incomplete. "
-        "Nothing is lost. The page updates automatically when its developer has corrected that."
+        "Nothing is lost. Please tell its developer."
     )
 
 

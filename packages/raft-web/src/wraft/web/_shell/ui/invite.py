@@ -248,11 +248,7 @@ class Invitation:
             quiet(
                 "It needs ", h.code("wraft"), " and this app. Ask the owner of this site for both."
             ),
-            quiet(
-                f"One such computer keeps the {noun} even if every browser deletes its copy. "
-                "Changes then need that computer, and no other device. With three, one of them may "
-                "fail."
-            ),
+            quiet("Changes then need that computer, and no other device."),
         )
 
     def _owner_link(self, *, is_owner: bool) -> h.Child:

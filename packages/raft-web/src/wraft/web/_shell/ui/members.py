@@ -105,27 +105,9 @@ def removable_members(status: Status) -> set[str]:
     return members - {status.node_id, *status.connected}
 
 
-def removal_question(member: str, status: Status) -> Question:
-    """Return the dialog that explains the removal."""
-    forever = (
-        f"{member} is removed permanently. If it comes back, it shows a notice and keeps a "
-        "read-only copy. It can join again as a new device."
-    )
-    lines = (_fault_tolerance_after(member, status), forever)
-    return Question(f"Remove {member}?", lines, confirm="Remove", cancel="Change nothing")
-
-
-def _fault_tolerance_after(member: str, status: Status) -> str:
-    if member not in status.voters:
-        return f"{member} only reads along, so the data stays as safe as before."
-    left = len(status.voters) - 1
-    if left == 1:
-        return "One device is left that decides about changes. If it leaves, changes wait."
-    tolerated = (left - 1) // 2
-    leaves = (
-        f"Any {tolerated} of them may leave" if tolerated else "If one of them leaves, they wait"
-    )
-    return f"{left} devices are left that decide about changes. {leaves}."
+def removal_question(member: str) -> Question:
+    lines = ("It keeps a read-only copy, and can join again as a new device.",)
+    return Question(f"Remove {member}?", lines, "Remove", "Change nothing", is_destructive=True)
 
 
 async def remove_member(admin: Admin, member: str) -> Message:

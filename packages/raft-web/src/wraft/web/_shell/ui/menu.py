@@ -13,10 +13,9 @@ from wraft.transport.common import Durability
 from wraft.web import html as h
 from wraft.web._shell.model.lost_majority import MajorityWatch, needs_new_cluster
 from wraft.web._shell.storage.cluster_store import is_partly_unreadable
-from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.bar import Actions
 from wraft.web._shell.ui.members import member_list, removal_question, remove_member
-from wraft.web._shell.ui.messages import Question, button, size_text
+from wraft.web._shell.ui.messages import Question, button
 from wraft.web._shell.ui.recovery import describe_offer, new_cluster_question
 
 if TYPE_CHECKING:
@@ -37,6 +36,7 @@ _REJOIN: Final = Question(
     ),
     confirm="Delete and join",
     cancel="Keep the copy",
+    is_destructive=True,
 )
 _REJOIN_UNREADABLE: Final = _REJOIN._replace(
     lines=("This page cannot read all of it, so changes may be lost. An update may fix that.",)
@@ -50,9 +50,9 @@ def _switch_question(status: Status) -> Question:
         "Switch to the other version?",
         (
             f"Saved changes: {status.commit_index} in this version, {others} in the other one.",
-            "This device keeps its version aside, and you can save that as a file.",
+            "This device keeps its version aside.",
             "First close the page on all other devices that have this device's version.",
-            "Afterwards, open them one at a time and switch there, too.",
+            "Then switch them, one at a time.",
         ),
         confirm="Switch",
         cancel="Change nothing",
@@ -150,9 +150,10 @@ class Menu:
         document, estimate = self._document, self._document.storage_manager.estimate
         keep = button("Ask the browser to keep the data", "keep", document.request_persistence)
         members = member_list(status, self._with_names, self._in_flight, self._ask_to_remove)
+        promise = "promise", "May be cleared", _PERSISTED[estimate.persisted]
         rows = h.dl(
             (h.dt(label), h.dd(str(value), data_testid=name))
-            for name, label, value in (*facts, *_storage_rows(estimate))
+            for name, label, value in (*facts, promise)
         )
         return h.div(
             self.majority.offers and self._offer(status),
@@ -173,7 +174,7 @@ class Menu:
         is_stuck, is_requested = status.state.stuck_entry > 0, self._offer_requests > 0
         title = "If a change blocks all others" if is_stuck else "If the others never return"
         force = button(
-            "Continue with this device's copy", "force-new-cluster", self._ask_to_force, "danger"
+            "Continue with this device's copy", "force-new-cluster", self._ask_to_force, ""
         )
         return h.details(
             h.summary(title, autofocus=is_requested, data_testid="new-cluster-title"),
@@ -201,8 +202,11 @@ class Menu:
 
     def _ask(self, question: Question, on_confirm: Callable[[], object]) -> None:
         lines = [self._with_names(line) for line in question.lines]
+        more = [self._with_names(line) for line in question.more]
         title = self._with_names(question.title)
-        self._document.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+        self._document.dialog.ask(
+            question._replace(title=title, lines=lines, more=more), on_confirm
+        )
 
     def _ask_to_switch(self) -> None:
         self._ask(_switch_question(self._node.status()), self.rejoin)
@@ -224,7 +228,7 @@ class Menu:
         if self._in_flight is not None:
             self._note("Another change is in progress. Try again in a moment.")
             return
-        question = removal_question(member, self._node.status())
+        question = removal_question(member)
         self._ask(question, lambda: self._document.spawn(self._remove(member)))
 
     async def _remove(self, member: str) -> None:
@@ -275,7 +279,6 @@ Row = tuple[str, str, object]
 
 def status_rows(status: Status, internals: Internals, transport: BrowserTransport) -> Iterator[Row]:
     """Yield the details for developers."""
-    used, quota = size_text(internals.storage_used), internals.storage_quota
     yield "fault-tolerance", "Cluster", describe_fault_tolerance(status).message
     yield "node-id", "This member", status.node_id
     yield "role", "Role", str(status.role).replace("_", "-")
@@ -289,7 +292,6 @@ def status_rows(status: Status, internals: Internals, transport: BrowserTranspor
     yield "applied-index", "Applied up to", status.applied_index
     yield "snapshot-index", "Compacted up to", status.log.snapshot_index
     yield "durability", "Stored", _DURABILITY[Durability(internals.durability)]
-    yield "storage-used", "Storage used", f"{used} of {size_text(quota)}" if quota else used
     yield from _introducer_rows(str(transport.introducer_state), transport.introducers)
 
 
@@ -306,11 +308,3 @@ def _introducer_rows(best: str, introducers: Sequence[IntroducerStatus]) -> Iter
         state = "cannot be reached" if one.state == "lost" else _INTRODUCER[one.state]
         reason = f": {one.error}" if one.state == "refused" else ""
         yield f"introducer-{number}", f"Introducer {number}", f"{address}: {state}{reason}"
-
-
-def _storage_rows(estimate: StorageEstimate) -> Iterator[Row]:
-    usage = "this browser does not say"
-    if estimate.usage is not None and estimate.quota is not None:
-        usage = f"{size_text(estimate.usage)} of {size_text(estimate.quota)}"
-    yield "site-storage", "All data of this site", usage
-    yield "promise", "May be cleared", _PERSISTED[estimate.persisted]

@@ -38,6 +38,12 @@ def choice(label: str, hint: str, **radio: object) -> h.Element:
     return h.label(h.input(type="radio", autocomplete="off", **radio), h.span(label, h.small(hint)))
 
 
+def more_view(*lines: str) -> h.Child:
+    """Return the lines that few people need, folded away behind "More"."""
+    paragraphs = [h.p(one) for one in lines if one]
+    return bool(paragraphs) and h.details(h.summary("More"), paragraphs, class_="more")
+
+
 def dialog(name: str, content: h.Child, on_close: Callable[[], None]) -> h.Element:
     """Return a modal dialog, open while it has content. Its heading has the id `raft-<name>`."""
     label, is_open = f"raft-{name}", bool(content)
@@ -119,6 +125,8 @@ class Question(NamedTuple):
     lines: Sequence[str]
     confirm: str
     cancel: str
+    more: Sequence[str] = ()  # lines behind "More"; the title and `lines` have at most 50 words
+    is_destructive: bool = False  # Confirming can lose something, so its button is red.
 
 
 class ConfirmDialog:
@@ -142,11 +150,17 @@ class ConfirmDialog:
         self._open = question, on_confirm, on_cancel
         self._draw()
 
-    async def confirm(self, question: str, yes: str = "OK") -> bool:
+    async def confirm(
+        self, question: str, yes: str = "OK", *, is_destructive: bool = False
+    ) -> bool:
         """Show `question`, and return whether the user chooses `yes`."""
         answer: asyncio.Queue[bool] = asyncio.Queue()
         on_confirm, on_cancel = (partial(answer.put_nowait, one) for one in (True, False))
-        self.ask(Question(question, (), yes, "Cancel"), on_confirm, on_cancel)
+        self.ask(
+            Question(question, (), yes, "Cancel", is_destructive=is_destructive),
+            on_confirm,
+            on_cancel,
+        )
         return await answer.get()
 
     def _answer(self, *, confirmed: bool) -> None:
@@ -159,12 +173,13 @@ class ConfirmDialog:
         cancel = partial(self._answer, confirmed=False)
         if self._open is None:
             return dialog("question", None, cancel)
-        title, lines, yes, no = self._open[0]
+        title, lines, yes, no, more, is_destructive = self._open[0]
+        kind = "danger" if is_destructive else "primary"
         content = (
             h.h2(title, id="raft-question", data_testid="question-title"),
-            h.div(map(h.p, lines), data_testid="question-text"),
+            h.div(map(h.p, lines), more_view(*more), data_testid="question-text"),
             h.p(
-                button(yes, "confirm", partial(self._answer, confirmed=True), "danger"),
+                button(yes, "confirm", partial(self._answer, confirmed=True), kind),
                 button(no, "cancel", cancel, "", autofocus=True),
                 class_="buttons",
             ),
@@ -176,18 +191,3 @@ def error_text(error: BaseException) -> str:
     """The error's message without a full stop at the end, or its class if it has no message."""
     text = str(error).strip().rstrip(".")
     return text or type(error).__name__
-
-
-def size_text(units: int) -> str:
-    """An amount of storage: "812 B", "3.4 KB", "1.2 MB".
-
-    :param units: bytes, or code units of local storage, which takes one for each character we write
-    """
-    if units < 1024:
-        return f"{units} B"
-    amount = units / 1024
-    for unit in ("KB", "MB", "GB"):
-        if amount < 1024:
-            return f"{amount:.1f} {unit}"
-        amount /= 1024
-    return f"{amount:.1f} TB"

@@ -9,19 +9,13 @@ from wraft.core.errors import StorageFull
 from wraft.transport.common import Kind
 from wraft.web import html as h
 from wraft.web._shell.model.link_rotation import LinkRotation
-from wraft.web._shell.ui.messages import button, dialog, error_text, line
+from wraft.web._shell.ui.messages import button, dialog, error_text, line, more_view
 
 _CHANGES: Final = {
-    Kind.DEVICES: "The server deletes its copy, so you must be there together from then on.",
-    Kind.KEPT: (
-        "It works while the others are away, because this site's server gets an encrypted copy, "
-        "which it cannot read."
-    ),
+    Kind.DEVICES: "The server deletes its copy, so you must be there together.",
+    Kind.KEPT: "It always works, because this site stores an encrypted copy.",
 }
-_ALONE: Final = (
-    "The others are not here, so it starts from this device's copy. Anything newer stays on their "
-    "devices."
-)
+_ALONE: Final = "It starts from this device's copy. Anything newer stays on the others' devices."
 
 
 class NewLinkDialog:
@@ -64,18 +58,18 @@ class NewLinkDialog:
         label = "Making it…" if rotation.is_busy else "Make a new link"
         make = partial(self._recover if is_alone else rotation.make, kind)
         cancel = "Close" if error or rotation.is_busy else "Keep this link"
+        is_upgrade = kind is Kind.KEPT and self._current is Kind.DEVICES
         content = (
             h.h2("Make a new link?", id="raft-new-link"),
             h.p(purpose if kind is self._current else _CHANGES[kind]),
             is_alone and h.p(_ALONE, data_testid="without-the-others"),
-            h.p(
-                "Send it to everybody who should stay. The old link and its view-only link show "
-                "nothing newer, but people keep what they have seen."
-            ),
-            not error and h.p("Keep this page open until it shows the new link.", class_="quiet"),
+            not error
+            and h.p("Send it to everybody who should stay: the old link shows nothing newer."),
+            more_view("The view-only link is replaced, too. People keep what they have seen."),
+            rotation.is_busy and h.p("Keep this page open.", class_="quiet"),
             line("new-link-error", error, "problem", "alert"),
             h.p(
-                button(label, "make-link", make, "danger"),
+                button(label, "make-link", make, "primary" if is_upgrade else "danger"),
                 button(cancel, "close-new-link", self._close, "", autofocus=True),
                 class_="buttons",
             ),

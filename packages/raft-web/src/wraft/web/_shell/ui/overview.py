@@ -31,7 +31,6 @@ from wraft.web._shell.ui.messages import (
     button,
     choice,
     error_text,
-    size_text,
 )
 
 if TYPE_CHECKING:
@@ -96,16 +95,16 @@ class Overview:
         )
 
     def _row(self, cluster: StoredCluster) -> h.Element:
-        size, title, bookmark = size_text(cluster.size), self._title(cluster), cluster.bookmark
+        title, bookmark = self._title(cluster), cluster.bookmark
         ask = partial(self._ask_to_clear, cluster.name)
         delete = button("✕", "delete", ask, "", aria_label=f"Delete {title}")
         if bookmark is None:
-            text = h.span("Never opened here", h.small(f"{size}. Its link opens it"))
+            text = h.span("Never opened here", h.small("Its link opens it"))
             return h.li(text, delete, key=cluster.name)
         when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "unused"
         when = when if bookmark.is_chosen else f"from a link that you opened, {when}"
         when = "old link" if bookmark.moved_to else when
-        note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
+        note = f"{when[0].upper()}{when[1:]}{_STORED[durability_of(bookmark.key)]}"
         if self._document.settings.keepers:
             note = f"{KIND_NAMES[kind_of(bookmark.key)]}. {note}"
         enter = partial(self._enter, bookmark.key, bootstrap=False)
@@ -236,15 +235,15 @@ class Overview:
         number = f"1 {noun}" if len(stored) == 1 else f"{len(stored)} {noun}s"
         if name is not None and stored:
             number = f"“{self._title(stored[0])}”"
-        size = size_text(sum(cluster.size for cluster in stored))
         question = Question(
             f"Delete {number} from this browser?",
             (
-                f"This frees {size}. Other devices keep their copies, and their links still work.",
+                "Other devices keep their copies, and their links still work.",
                 "Anything that no other device has is lost permanently.",
             ),
             confirm="Delete",
             cancel="Keep everything",
+            is_destructive=True,
         )
         self._document.dialog.ask(question, lambda: self._document.spawn(self._clear(name)))
 
@@ -280,7 +279,7 @@ class Overview:
 async def _read(file: Any) -> str:
     """:raises BadFile: it is too large, or the browser cannot read it"""
     if file.size > MAX_FILE_BYTES:
-        raise BadFile(f"This file is too large: the limit is {size_text(MAX_FILE_BYTES)}.")
+        raise BadFile("This file is too large.")
     try:
         return str(await file.text())
     except Exception as error:  # JsException exists only inside Pyodide

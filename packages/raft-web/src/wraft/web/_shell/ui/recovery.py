@@ -21,12 +21,10 @@ _CLEARED: Final = (
 )
 
 
-# A keeper without a copy cannot say why it has none, so this covers every cause.
 _RESTORE: Final = Question(
     "Restore from this device?",
     (
-        "The server's copy may have been lost, deleted, or unused for so long that it expired.",
-        "This device's copy can take its place, under the same link.",
+        "The server gets this device's copy, under the same link.",
         "Changes that it never received stay on the other devices, so prefer the one used last.",
     ),
     confirm="Restore",
@@ -84,33 +82,37 @@ def new_cluster_question(status: Status) -> Question:
     if status.keepers:
         return _RESTORE
     others = {*members_of(status)} - {status.node_id}
-    lines = ["This device continues alone with its copy. Others can join it with the same link."]
-    if others:
-        lines.append(
-            f"Left out: {_names(others)}. If they come back, they keep their own copies, and the "
-            "page invites them to switch to this one."
-        )
-    lines += _losses(status)
-    lines.append(
-        "Do this on one device only, and only if the others will never return. If enough of them "
-        "come back, everything resumes automatically, and nothing is lost."
+    lines = (
+        "Changes that this device never received will be missing.",
+        "Do this on one device only, and only if the others will never return.",
     )
+    more = _losses(status)
+    if others:
+        more.append(f"Left out: {_names(others)}. They keep their copies, and can join again.")
     return Question(
         "Continue with this device's copy?",
-        tuple(lines),
+        (*_newer_copy(status), *lines),
         confirm="Continue with this copy",
         cancel="Wait for the others",
+        more=more,
+        is_destructive=True,
     )
 
 
 def _skip_question(status: Status) -> Question:
     lines = (
         f"Change number {status.state.stuck_entry} is dropped, with any that were sent with it.",
-        "The other devices ask to join this one again, and then send their pending changes.",
-        *_losses(status),
+        *_newer_copy(status),
         "Do this on one device only.",
     )
-    return Question("Continue without this change?", lines, "Drop the change", cancel="Wait")
+    return Question(
+        "Continue without this change?",
+        lines,
+        "Drop the change",
+        "Wait",
+        more=_losses(status),
+        is_destructive=True,
+    )
 
 
 def _why(status: Status) -> str:
@@ -143,18 +145,23 @@ def _wait(status: Status) -> str:
         "everything resumes automatically, and nothing is lost."
         + (_CLEARED if {*status.connected} - {*members_of(status)} else "")
         + " If they have made a new link, ask for it."
-        + " If they will never return, choose a device to continue with."
     )
+
+
+def _newer_copy(status: Status) -> list[str]:
+    """Warn if another device would be the better one to continue with."""
+    own = (status.log.last_term, status.log.last_index)
+    newer = [
+        peer
+        for peer, log in status.recovery.log_summaries.items()
+        if (log.last_log_term, log.last_log_index) > own and peer in members_of(status)
+    ]
+    return [f"Device {_names(newer)} has a newer copy: continue there instead."] if newer else []
 
 
 def _losses(status: Status) -> list[str]:
     """Describe the changes that may be lost, and the uncommitted ones that may take effect."""
-    own = (status.log.last_term, status.log.last_index)
-    lines = [
-        f"Device {peer} has a newer copy. Changes that only it has will be lost."
-        for peer, log in sorted(status.recovery.log_summaries.items())
-        if (log.last_log_term, log.last_log_index) > own and peer in members_of(status)
-    ]
+    lines = []
     if missing := _missing_voters(status):
         lines.append(f"Changes known only to {_names(missing)} will be missing.")
     if status.recovering:

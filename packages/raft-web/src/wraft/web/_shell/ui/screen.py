@@ -15,7 +15,7 @@ from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.connection import UNREACHABLE
 from wraft.web._shell.ui.errors import Update, outdated_notice
-from wraft.web._shell.ui.messages import error_text, size_text
+from wraft.web._shell.ui.messages import error_text
 from wraft.web._shell.ui.saving import CHANGING_KIND, Saving, describe_saving
 
 STUCK_AFTER: Final = 4.0
@@ -70,11 +70,12 @@ class Banner(NamedTuple):
     """A line above the status bar."""
 
     name: str  # its `data-testid`
-    text: str
+    text: str  # at most 25 words
     buttons: Mapping[str, str] = {}  # labels by action, which is also their `data-testid`
     kind: Literal["warning", "halted", "calm", "transient"] = "warning"
     error: str = ""  # what a page without the bar says instead
     links_to_check: bool = False
+    more: str = ""  # behind "More"
 
 
 class Opening(NamedTuple):
@@ -121,50 +122,32 @@ def decide(facts: Facts) -> Screen:
 
 _CLONED: Final = "a copy of it was used in another place"
 _REMOVED: Final = (
-    "This device was removed by another one. You can still read its copy, which gets no changes "
-    "any more. If it joins again, it keeps this copy aside: the others may lack some of its "
-    "changes."
+    "This device was removed by another one. If it joins again, it keeps this copy aside."
 )
-_RESTORED: Final = (
-    "Somebody restored this {noun} from their device. Continue with that version? Your pending "
-    "changes are sent, and this device keeps its own version in case anything is missing."
-)
+_STOPPED: Final = "This device has stopped. Reload the page to continue."
+_KEEPS_OWN: Final = "This device keeps its own, too."
+_RESTORED: Final = "Somebody restored this {noun} from their device. Continue with that version?"
 _DIVERGED: Final = (
-    "The server has lost changes that this device has, and the others continued without them. "
-    "Continue with their version? This device keeps its own, so that you can add what is missing."
+    "The server has lost changes that this device has. Continue with the others' version?"
 )
 _SPLIT_KEPT: Final = (
-    "There are two versions of this {noun}, and the server has this one. Switch over the devices "
-    "that have the other. They can then add what is missing."
+    "There are two versions of this {noun}, and the server has this one. Switch the other devices."
 )
 _SPLIT: Final = (
-    "There are two versions of this {noun}: some devices continued without the others. Decide "
-    "which one to keep, then switch over the devices that have the other."
+    "There are two versions of this {noun}. Choose one, and switch the devices that have the other."
 )
-_ONLY_BORROWED: Final = (
-    "Nobody who has this {noun} is here, and this device has not stored it yet. If they do not "
-    "come back, save it and open the file under “Your {noun}s”."
-)
+_ONLY_BORROWED: Final = "Nobody who has this {noun} is here, and this device has not stored it yet."
 _TELL_AUTHOR: Final = "Please tell whoever made the app."
-_UNSTORABLE: Final = (
-    "A bug in the app has put an invalid value into this {noun}. Your changes are still saved, but "
-    f"until it is fixed, you cannot make a new link or open a saved copy. {_TELL_AUTHOR}"
-)
+_UNSTORABLE: Final = f"A bug in the app has put an invalid value into this {{noun}}. {_TELL_AUTHOR}"
 _UNDONE: Final = f"A bug in the app showed a change that was never saved. {_TELL_AUTHOR}"
 _SET_ASIDE: Final[dict[str, str]] = {
     "replaced": "This device kept its earlier version, which may have changes that are missing.",
-    "forked": (
-        "This {noun} also continues under another link, with changes that are missing here. Add "
-        "them only if everybody who has this link may see them."
-    ),
-    "corrupt": "This device had another version of this {noun} than the others. You can save it.",
-    "cloned": (
-        "A copy of this device was used in another place, so it has joined again. It still has its "
-        "earlier version of this {noun}."
-    ),
+    "forked": "This {noun} also continues under another link, with changes that are missing here.",
+    "corrupt": "This device had another version of this {noun} than the others.",
+    "cloned": "A copy of this device was used elsewhere. This one kept its earlier version.",
     "unreadable": "This device still has the last version of this {noun} that it could read.",
     "outdated": "Until this page is updated, it keeps the last version that it could read.",
-    "unstored": "This browser has no space to keep this version aside. Save it as a file.",
+    "unstored": "This browser has no space to keep this version aside.",
 }
 
 
@@ -173,15 +156,19 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
     status, noun = facts.status, facts.noun
     if (text := _replaced_notice(facts)) and facts.has_app and not facts.is_changing_kind:
         buttons = {} if facts.replacement == "closed" else {"open-new-link": "Open the new link"}
-        yield Banner("old-link", text, buttons, error=text)
+        more = _without_new_link(facts)
+        yield Banner("old-link", text, buttons, error=f"{text} {more}".strip(), more=more)
     if status.recovery.removed_by_recovery or status.stopped_by(Diverged):
         text = _RESTORED.format(noun=noun) if status.recovery.removed_by_recovery else _DIVERGED
-        yield Banner("restored", text, {"rejoin": "Continue"}, error=saving.text)
+        yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=saving.text)
     elif status.stopped_by(Removed):
         yield Banner("removed", _REMOVED, {"rejoin": "Join again"}, "halted", error=saving.text)
-    error = stopped_notice(status) or _outdated_notice(facts)
-    if text := error or _mismatch_notice(status):
-        yield Banner("problem", text, kind="halted", error=error)
+    if error := stopped_notice(status):
+        yield Banner("problem", _STOPPED, kind="halted", error=f"{_STOPPED} {error}", more=error)
+    elif error := _outdated_notice(facts):
+        yield Banner("problem", error, kind="halted", error=error)
+    elif text := _mismatch_notice(status):
+        yield Banner("problem", text, kind="halted", more=_mismatch_details(status))
     if status.comparison.replay_differs and status.error is None:
         yield Banner("replay", "If the data looks right:", {"accept-replay": "Keep it as it is…"})
     if text := facts.keeper_error:
@@ -225,14 +212,17 @@ def _delays(facts: Facts) -> Iterator[Banner]:
 
 def _paused(facts: Facts) -> Banner:
     text = f"This {facts.noun} is paused until the others open it again."
+    more = ""
     if not facts.has_met_others:  # Nobody may be left to say that the link was replaced.
-        text += " If they have it open, ask whether they have a newer link."
+        more = "If they have it open, ask whether they have a newer link."
     buttons = {"continue-alone": "Are the others not coming back?"}
     if facts.has_keepers and facts.is_owner:
         buttons = {"kept-link": "Continue without them…"}
     elif facts.has_keepers:
         text += " Its creator can make a link that always works."
-    return Banner("paused", text, buttons, "calm", links_to_check=bool(facts.connection_error))
+    return Banner(
+        "paused", text, buttons, "calm", links_to_check=bool(facts.connection_error), more=more
+    )
 
 
 def _reminders(facts: Facts) -> Iterator[Banner]:
@@ -241,8 +231,8 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
     if is_usable and facts.has_left_behind and facts.has_old_version:
         # A change to an item that only the old version has would silently do nothing.
         text = (
-            "This device also has changes that it made under another link. To add them, first add "
-            "what is missing from its earlier version, or delete that version."
+            "To add the changes that you made under another link, first add what is missing from "
+            "the earlier version, or delete it."
         )
         yield Banner("left-behind", text)
     elif is_usable and facts.has_left_behind:
@@ -259,7 +249,8 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
         buttons = {"offered-new-link": "Make a new link…", "decline-link": "Keep this link"}
         yield Banner("link-offer", text, buttons)
     if facts.status.state.unstorable:
-        yield Banner("unstorable", _UNSTORABLE.format(noun=facts.noun))
+        more = "Your changes are still saved, but you cannot make a new link or open a saved copy."
+        yield Banner("unstorable", _UNSTORABLE.format(noun=facts.noun), more=more)
     if facts.status.state.undone_change:
         yield Banner("undone-change", _UNDONE)
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
@@ -269,32 +260,36 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
 def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
     """Offer a version that was set aside. Unlike the others, this banner needs no member."""
     text = _SET_ASIDE[reason.removesuffix("-journal")].format(noun=noun)
-    if more:
-        text += f" It has {more} more: delete this one to see the next."
+    others = f"It has {more} more: delete this one to see the next." if more else ""
     buttons = {"add-old-version": "Add what is missing…"} if can_add else {}
     buttons |= {"save-old-version": "Save as a file", "delete-old-version": "Delete that version…"}
-    return Banner("old-version", text, buttons)
+    return Banner("old-version", text, buttons, more=others)
 
 
 def _replaced_notice(facts: Facts) -> str:
     noun = facts.noun
     if facts.replacement is None:
         return ""
-    file = f"choose “Save as a file” in the menu, and open that under “Your {noun}s”."
     if facts.replacement == "moved":
         pending = " Everybody who has that will see your pending changes." * facts.has_pending
         return f"This is the old link. The {noun} continues under a new one.{pending}"
     if facts.replacement == "moving" and facts.link_error:
-        why = error_text(facts.link_error)
-        return f"This device cannot use the new link: {why}. Nothing is lost: {file}"
+        return "This device cannot use the new link. Nothing is lost."
     if facts.replacement == "moving":
         return "Moving to a new link…"
+    who = facts.replaced_by or "Somebody"
     pending = " Open it in this browser to add your pending changes." if facts.has_pending else ""
-    return (
-        f"{facts.replaced_by or 'Somebody'} made a new link for this {noun}. This one shows "
-        f"nothing newer. Ask for the new link.{pending} If it is lost, anyone who still sees the "
-        f"{noun} can {file}"
-    )
+    return f"{who} made a new link for this {noun}. Ask for it.{pending}"
+
+
+def _without_new_link(facts: Facts) -> str:
+    """How to continue if the new link is out of reach; "" if it is not."""
+    file = f"choose “Save as a file” in the menu, and open that under “Your {facts.noun}s”."
+    if facts.replacement == "closed":
+        return f"If the new link is lost, {file}"
+    if facts.replacement == "moving" and facts.link_error:
+        return f"The reason: {error_text(facts.link_error)}. To continue, {file}"
+    return ""
 
 
 def _outdated_notice(facts: Facts) -> str:
@@ -312,8 +307,7 @@ def stopped_notice(status: Status) -> str:
         return ""
     why = _CLONED if status.stopped_by(Superseded) else status.error.rstrip(".")
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
-    advice = "" if "reload" in why.lower() else " Reload the page to continue."
-    return f"This device has stopped: {why}.{others}{advice}"
+    return f"The reason: {why}.{others}"
 
 
 def _mismatch_notice(status: Status) -> str:
@@ -327,14 +321,19 @@ def _mismatch_notice(status: Status) -> str:
     if comparison.mismatch is None:
         return ""
     if status.node_id in comparison.corrupt_members:
-        now = "What you see may be wrong, until this device has taken the data of the others."
+        now = "What you see may be wrong."
     elif comparison.repairs:
         now = "This device has taken the data of the others."
     else:
         now = "This device has kept its data."
+    return f"The same changes have given different data on different devices. {now}"
+
+
+def _mismatch_details(status: Status) -> str:
+    if (mismatch := status.comparison.mismatch) is None:
+        return ""
     return (
-        f"The same changes have given different data on different devices. {now} For the app's "
-        f"developer: the states came to differ at {comparison.mismatch.entries}. A command is "
+        f"For the app's developer: the states came to differ at {mismatch.entries}. A command is "
         "probably not deterministic. Reload the page to dismiss this."
     )
 
@@ -342,17 +341,12 @@ def _mismatch_notice(status: Status) -> str:
 def storage_warning(estimate: StorageEstimate, *, local_space: int | None) -> str:
     """A warning when little space is left; "" otherwise."""
     _, usage, quota = estimate
-    if local_space is not None and local_space < LOCAL_QUOTA // 10:
-        storage, left, quota = "local storage", local_space, LOCAL_QUOTA
-    elif usage is not None and quota is not None and quota - usage < min(quota // 10, _LOW_SPACE):
-        storage, left = "storage", quota - usage
-    else:
+    is_low = local_space is not None and local_space < LOCAL_QUOTA // 10
+    if usage is not None and quota is not None:
+        is_low |= quota - usage < min(quota // 10, _LOW_SPACE)
+    if not is_low:
         return ""
-    return (
-        f"This browser's {storage} for this site is almost full: {size_text(max(left, 0))} of "
-        f"{size_text(quota)} are left. When it is full, this device saves no more changes. Delete "
-        "what you do not need here, or free space in this browser."
-    )
+    return "This browser's storage for this site is almost full. Delete what you do not need."
 
 
 # --- the opening screen ---------------------------------------------------------------------------
