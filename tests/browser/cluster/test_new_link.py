@@ -37,7 +37,7 @@ def test_after_a_removal_the_other_device_is_sent_a_new_link(
 
     expect(ann.by_id("link-is-new")).to_be_visible()
     ann.by_id("close-invite").click()
-    expect(bob.by_id("old-link")).to_contain_text("Ask for the new link.")
+    expect(bob.by_id("old-link")).to_contain_text("Ask for it.")
     bob.picture("shut-out")
     bob.close()
     bob.open(ann.fragment)

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import BrowserContext, expect
 
-if TYPE_CHECKING:
-    from tests.browser.cluster.window import Window
+from tests.browser.cluster.window import Window
+from tests.browser.site import Site
 
 # Playwright can take the network from a page, but not from its WebRTC connections.
 NETWORK = """
@@ -61,3 +59,32 @@ def test_a_phone_keeps_its_changes_while_its_network_comes_and_goes(windows: lis
         for window in windows:
             window.expect_titles(*titles)
             window.expect_fault_tolerance()
+
+
+FONT_SIZE = "one => parseFloat(getComputedStyle(one).fontSize)"
+LINES = "one => Math.round(one.offsetHeight / parseFloat(getComputedStyle(one).lineHeight))"
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("app", ["todo", "booking"])
+def test_large_text_enlarges_the_list_and_fits_into_the_bar(
+    context: BrowserContext, introduced: Site, browser_name: str, app: str
+) -> None:
+    if browser_name != "chromium":
+        pytest.skip("only Chromium can change its text size while it runs")
+    phone = Window(context, introduced.origins[0], app)
+    phone.open()
+    page = phone.page
+    page.set_viewport_size({"width": 360, "height": 640})
+    phone.wait_for("running")
+    field = page.locator("#app-root form input")
+    for title in "Saturday morning", "Decorations":
+        field.fill(title)
+        field.press("Enter")
+    text = page.locator("#app-root li").get_by_text("Decorations")
+    normal = text.evaluate(FONT_SIZE)
+    context.new_cdp_session(page).send("Page.setFontSizes", {"fontSizes": {"standard": 24}})
+    expect(text).to_have_css("font-size", f"{1.5 * normal:g}px")
+    phone.picture("large")
+    assert phone.by_id("saving").evaluate(LINES) <= 2
+    assert page.evaluate("document.documentElement.scrollWidth") <= 360

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from functools import partial
 
 import pytest
@@ -40,8 +39,6 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     expect(running.get_by_test_id("commit-index")).not_to_have_text(str(before))
     assert int(fact(running, "commit-index")) > before
     expect(running.get_by_test_id("leader")).to_have_text(fact(running, "node-id"))
-    size = re.compile(r"^[\d.]+ K?B of [\d.]+ [MGT]B$")
-    expect(running.get_by_test_id("storage-used")).to_have_text(size)
 
 
 def test_escape_an_outside_tap_and_back_close_the_menu_and_dialogs(running: Page) -> None:

@@ -86,11 +86,6 @@ found = await third.load()
 await third.close()
 json.dumps([errors, refused, found.incarnation, found.record.decode()])
 """
-SIZE_OF_A_MISSING_DATABASE = """
-from wraft.storage.indexeddb._stored_clusters import _size
-missing = journal_name(APP, CLUSTER_NAME, secrets.token_hex(8))
-json.dumps(await _size(this_browser(), missing))
-"""
 LOAD = """
 member = Member("00000000000000aa")
 json.dumps(await member.load())
@@ -126,8 +121,6 @@ def check_clear(page: Page) -> None:
     assert "Another window has deleted" in lost
     assert refused.startswith("Storage")
     assert run(page, CLUSTERS) == {}
-    assert run(page, SIZE_OF_A_MISSING_DATABASE) == 0
-    assert run(page, CLUSTERS) == {}, "measuring a database must not create it"
 
 
 def check_two_writers(page: Page) -> None:

@@ -167,6 +167,19 @@ def test_a_long_title_leaves_room_for_the_undo_button(window: TodoWindow) -> Non
     expect(window.undo.get_by_role("button")).to_be_in_viewport(ratio=1)
 
 
+def test_the_offer_to_undo_is_in_view_and_never_covers_the_footer(window: TodoWindow) -> None:
+    window.add(*"abcdef")
+    window.toggle(1).check()
+    window.destroy(0)
+    for height in range(400, 800, 40):
+        window.page.set_viewport_size({"width": 360, "height": height})
+        expect(window.undo).to_be_in_viewport(ratio=1)
+        offer, footer = window.undo.bounding_box(), window.footer.bounding_box()
+        assert offer
+        assert footer
+        assert offer["y"] + offer["height"] <= footer["y"]
+
+
 @pytest.mark.parametrize("width", [320, 430, 440, 500, 560, 570, 900])
 def test_the_parts_of_the_footer_do_not_overlap(window: TodoWindow, width: int) -> None:
     items(window)

@@ -1,10 +1,9 @@
-import asyncio
 from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
 
-from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage, StoredDatabase
+from tests.fakes.indexeddb import FakeIndexedDb, FakeJsError, FakePage
 from tests.unit.storage.indexeddb.support import (
     APP,
     CLUSTER,
@@ -18,8 +17,7 @@ from tests.unit.storage.indexeddb.support import (
 )
 from wraft.core import InvalidConfig, StorageError
 from wraft.core.errors import JournalDamaged
-from wraft.storage.indexeddb import clear, find_member, journal_name, usage
-from wraft.storage.indexeddb._journal import FORMAT, HEAD
+from wraft.storage.indexeddb import clear, clusters, find_member, journal_name
 from wraft.storage.indexeddb.unstable import SYNCED
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
@@ -35,8 +33,9 @@ async def test_a_member_is_found_by_its_cluster() -> None:
     assert await find_member(browser, APP, CLUSTER) == MEMBER
     assert await find_member(browser, APP, CLUSTER, SYNCED) is None
     assert await find_member(browser, "bench", CLUSTER) is None
+    assert await clusters(browser, "bench") == set()
     assert await find_member(browser, APP, OTHER_CLUSTER) == OTHER_MEMBER
-    assert (await usage(browser, APP)).keys() == {CLUSTER, OTHER_CLUSTER}
+    assert await clusters(browser, APP) == {CLUSTER, OTHER_CLUSTER}
     await loaded(databases, journal_name(APP, CLUSTER, OTHER_MEMBER))
     with pytest.raises(JournalDamaged, match=f"{MEMBER}, {OTHER_MEMBER}"):
         await find_member(browser, APP, CLUSTER)
@@ -51,39 +50,7 @@ async def test_a_wrong_name_is_refused() -> None:
         with pytest.raises(InvalidConfig, match="app must be"):
             await call(browser, "To do", CLUSTER)
     with pytest.raises(InvalidConfig, match="app must be"):
-        await usage(browser, "To do")
-
-
-async def test_usage_is_the_size_of_all_databases_of_a_cluster() -> None:
-    databases = FakeIndexedDb()
-    page = FakePage(databases)
-    assert await usage(page.browser, APP) == {}
-    for name, size in ((NAME, 1000), (OTHERS_NAME, 50)):
-        running = await opened(databases, name)
-        running.put(bytes(size))
-        await running.storage.close()
-    await loaded(databases, journal_name("bench", CLUSTER, MEMBER))
-    copy = databases.stored[SYNCED_NAME] = StoredDatabase(SYNCED_NAME)
-    copy.store_name = databases.stored[NAME].store_name
-    copy.data = {**databases.stored[NAME].data, HEAD: f"{FORMAT} {SYNCED_NAME}"}
-    assert await usage(page.browser, APP) == {CLUSTER: 2 * 1007, OTHER_CLUSTER: 56}
-    databases.stored[NAME].data[HEAD] = "nonsense"
-    assert await usage(page.browser, APP) == {CLUSTER: 1007, OTHER_CLUSTER: 56}
-    assert page.proxies == set()
-
-
-async def test_a_cluster_can_be_cleared_while_its_usage_is_measured() -> None:
-    databases = FakeIndexedDb()
-    page = FakePage(databases)
-    for turns in range(4):
-        await loaded(databases)
-        measuring = asyncio.ensure_future(usage(page.browser, APP))
-        for _ in range(turns):
-            await asyncio.sleep(0)
-        await clear(page.browser, APP, CLUSTER)
-        assert await measuring in ({CLUSTER: 0}, {})
-        assert databases.stored == {}, "the measurement has created it again"
-    assert page.proxies == set()
+        await clusters(browser, "To do")
 
 
 async def test_clear_removes_a_cluster_and_stops_its_member() -> None:
@@ -120,4 +87,4 @@ async def test_a_browser_that_does_not_list_its_databases_is_refused() -> None:
         (SimpleNamespace(databases=databases), "a reason"),
     ):
         with pytest.raises(StorageError, match=message):
-            await usage(replace(page.browser, indexed_db=factory), APP)
+            await clusters(replace(page.browser, indexed_db=factory), APP)

@@ -48,6 +48,12 @@ async def test_a_confirmed_question_runs_its_action_once(html: FakePage) -> None
     assert not html.tags("dialog")[0].attributes["modal"]
 
 
+@pytest.mark.parametrize("is_destructive", [False, True])
+async def test_only_a_destructive_question_is_red(html: FakePage, *, is_destructive: bool) -> None:
+    html.dialog.ask(QUESTION._replace(is_destructive=is_destructive), lambda: None)
+    assert (html.all("confirm")[0].attributes["class"] == "danger") is is_destructive
+
+
 async def test_a_cancelled_or_replaced_question_runs_nothing(html: FakePage) -> None:
     done = list[str]()
     html.dialog.ask(QUESTION, lambda: done.append("first"))

@@ -83,7 +83,7 @@ async def test_the_dialog_says_why_the_keeper_rejects_the_page(
     devices.keepers = (keeper.url.replace("127.0.0.1", "localhost"),)
     ann = await devices.add(bootstrap=True)
     await ann.click("invite")
-    await ann.shows("keeping-state", "not configured for the host 'localhost:")
+    await ann.shows("more", "not configured for the host 'localhost:")
 
 
 @pytest.mark.parametrize("kind", Kind)

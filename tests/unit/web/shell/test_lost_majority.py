@@ -102,7 +102,8 @@ def test_a_member_of_a_closed_cluster_surveys_nothing() -> None:
 
 
 def question(status: Status) -> str:
-    return " ".join(new_cluster_question(status).lines)
+    found = new_cluster_question(status)
+    return " ".join((*found.lines, *found.more))
 
 
 @pytest.mark.parametrize(
@@ -136,7 +137,7 @@ def test_a_non_member_is_never_recommended() -> None:
 
 def test_the_question_says_who_is_removed_and_what_may_be_lost(alone: Status) -> None:
     text = question(alone)
-    assert "This device continues alone with its copy." in text
+    assert "Changes that this device never received will be missing." in text
     assert "Left out: b, c." in text
     assert "Changes known only to b, c will be missing." in text
     assert "never have been saved, but will count as saved: numbers 8 to 9." in text
@@ -145,7 +146,7 @@ def test_the_question_says_who_is_removed_and_what_may_be_lost(alone: Status) ->
 def test_the_question_says_which_members_have_newer_data() -> None:
     summaries = {"b": PeerLogSummary(12, 2, 8, False), "c": PeerLogSummary(8, 2, 7, False)}
     text = question(make_status(leader=None, recovering=True, log_summaries=summaries))
-    assert "Device b has a newer copy." in text
+    assert "Device b has a newer copy: continue there instead." in text
     assert "Device c" not in text
     assert "This device may itself lack the newest changes." in text
     assert "Changes known only" not in text, "no voter is missing"

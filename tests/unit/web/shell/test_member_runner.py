@@ -107,7 +107,7 @@ async def test_failures_are_messages(window: Browser) -> None:
     assert window.messages[0].startswith("The app could not make this change. ")
     assert window.messages[0].endswith("(2 times)")
     window.transport_event(NotAuthenticated("b"))
-    assert "somebody changes messages" in window.messages[-1]
+    assert "did not prove that it has this link" in window.messages[-1]
 
 
 async def test_only_repeated_displacement_at_an_introducer_warns_of_a_copy(window: Browser) -> None:

@@ -153,7 +153,7 @@ async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(
 async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices: Devices) -> None:
     eve, ann = await meet(devices, 2)
     await eve.session.node.admin.set_metadata({CLOSED: ann.session.node.node_id.encode()})
-    await ann.shows("old-link", "Ask for the new link.")
+    await ann.shows("old-link", "Ask for it.")
     assert not ann.page.is_shown("open-new-link")
 
 
@@ -190,7 +190,7 @@ async def test_of_two_who_make_a_link_concurrently_one_wins(devices: Devices) ->
     await ann.until(lambda: devices.tasks[ann].done() or devices.tasks[bob].done())
     assert len(closings - {None}) == 1, "there would be two new links"
     winner, loser = (ann, bob) if devices.tasks[ann].done() else (bob, ann)
-    await loser.shows("old-link", "Ask for the new link.")
+    await loser.shows("old-link", "Ask for it.")
     await devices.restarts(winner)
     await has_total(winner, 7)
 
@@ -252,7 +252,7 @@ async def test_without_a_majority_the_new_link_starts_from_this_devices_copy(
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
     await bob.click("invite", "new-link")
-    await bob.shows("without-the-others", "it starts from this device's copy")
+    await bob.shows("without-the-others", "It starts from this device's copy")
     bob.app.member.propose(Add(1))
     await bob.click("make-link")
     for _ in "recovery", "new link":
@@ -328,7 +328,7 @@ async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_lin
     ann, away, eve = await meet(devices, 3)
     await devices.close(away)
     make_link(ann)
-    await eve.shows("old-link", "Ask for the new link.")
+    await eve.shows("old-link", "Ask for it.")
     await devices.restarts(ann)
     await devices.close(eve)
     await devices.reload(away)

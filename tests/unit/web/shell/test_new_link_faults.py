@@ -245,7 +245,7 @@ async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devi
     with every_disk(ann) as disks:
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
-    await bob.shows("old-link", "Ask for the new link.")
+    await bob.shows("old-link", "Ask for it.")
     flushed = next(
         disk
         for disk in disks
@@ -291,7 +291,7 @@ async def test_no_link_is_made_later_if_the_recovery_failed(devices: Devices) ->
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
     await bob.click("invite", "new-link")
-    await bob.shows("without-the-others", "it starts from this device's copy")
+    await bob.shows("without-the-others", "It starts from this device's copy")
     with patch.object(presenter, "force_new_cluster", side_effect=StorageFailed("it is broken")):
         await bob.click("make-link")
         with pytest.raises(StorageFailed):
@@ -307,7 +307,7 @@ async def test_a_link_that_failed_after_a_recovery_is_not_made_later(devices: De
     ann, bob = await meet(devices, 2)
     await devices.close(ann)
     await bob.click("invite", "new-link")
-    await bob.shows("without-the-others", "it starts from this device's copy")
+    await bob.shows("without-the-others", "It starts from this device's copy")
     with patch.object(Admin, "backup", side_effect=StateFailed("it is broken")):
         await bob.click("make-link")
         await devices.restarts(bob)
@@ -425,7 +425,7 @@ async def test_a_version_that_was_set_aside_follows_to_the_new_link(
     await set_aside(devices, bob)
     await bob.shows("saving", "Saved. 2 devices connected.")
     make_link(ann)
-    await bob.shows("old-link", "Ask for the new link.")
+    await bob.shows("old-link", "Ask for it.")
     await devices.restarts(ann)
     if fault == "killed":
         await kill_since(devices, bob, before)
@@ -521,7 +521,7 @@ async def test_a_link_that_was_closed_is_never_offered_as_a_new_cluster(devices:
     ann, away, eve = await meet(devices, 3)
     await devices.close(away)
     make_link(ann)
-    await eve.shows("old-link", "Ask for the new link.")
+    await eve.shows("old-link", "Ask for it.")
     await devices.restarts(ann)
     await devices.reload(away)
     await away.shows("old-link", "made a new link")

@@ -10,7 +10,7 @@ from tests.unit.statuses import make_status
 from wraft.core.errors import Superseded
 from wraft.core.status import Comparison, Mismatch
 from wraft.web._shell.ui.saving import describe_saving
-from wraft.web._shell.ui.screen import stopped_notice
+from wraft.web._shell.ui.screen import Facts, decide, stopped_notice
 
 ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
 COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}
@@ -179,12 +179,12 @@ def test_no_sentence_claims_more_than_the_status_says() -> None:
 def test_a_device_that_has_stopped_says_why_and_what_to_do() -> None:
     assert stopped_notice(make_status()) == ""
     assert stopped_notice(make_status(error="It was removed.", error_type="Removed")) == ""
-    assert stopped_notice(make_status(error="The disk is full.")) == (
-        "This device has stopped: The disk is full. The other devices have everything that was "
-        "saved. Reload the page to continue."
+    (banner,) = decide(Facts(make_status(error="The disk is full."), "list")).banners
+    assert banner.text == "This device has stopped. Reload the page to continue."
+    assert (
+        banner.more
+        == "The reason: The disk is full. The other devices have everything that was saved."
     )
-    notice = stopped_notice(make_status(error="Delete something, then reload."))
-    assert notice.lower().count("reload") == 1
     assert "incarnation" not in stopped_notice(
         make_status(error=str(Superseded()), error_type="Superseded")
     )

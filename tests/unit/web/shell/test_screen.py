@@ -137,8 +137,7 @@ def test_a_member_without_peers_reports_once_that_data_may_be_lost() -> None:
 )
 def test_local_storage_that_is_almost_full_is_a_warning(space: int | None, warned: bool) -> None:
     warning = storage_warning(StorageEstimate(), local_space=space)
-    assert ("local storage for this site is almost full" in warning) is warned
-    assert "-" not in warning
+    assert ("storage for this site is almost full" in warning) is warned
 
 
 @pytest.mark.parametrize(
@@ -154,4 +153,3 @@ def test_local_storage_that_is_almost_full_is_a_warning(space: int | None, warne
 def test_a_quota_that_is_almost_used_up_is_a_warning(usage: int, quota: int, warned: bool) -> None:
     warning = storage_warning(StorageEstimate(None, usage, quota), local_space=None)
     assert ("storage for this site is almost full" in warning) is warned
-    assert "-" not in warning

@@ -42,7 +42,7 @@ def fail_to_switch(browser: Browser, monkeypatch: pytest.MonkeyPatch, error: Exc
     "error, update, text",
     [
         (MissingRelease("new", 2), "checking", "another version of this page. Updating…"),
-        (MissingRelease("new", 2), "stale", "until the site's owner publishes"),
+        (MissingRelease("new", 2), "stale", "which this site does not have"),
         (MissingRelease("new", 2), "failed", "could not be downloaded"),
         (UnsupportedVersion("migrate has failed"), "stale", "cannot read the saved data"),
     ],

@@ -70,7 +70,6 @@ async def test_only_the_bookmark_has_the_cluster_key(storages: Browser, key: str
     cluster = await storages.write("todo", key, used=1000.0)
     (found,) = await storages.clusters()
     assert (found.name, found.bookmark) == (cluster, Bookmark(key, 1000.0))
-    assert found.size > 100
     assert not any(key in name for name in [*storages.area.items, *storages.databases.stored])
 
 

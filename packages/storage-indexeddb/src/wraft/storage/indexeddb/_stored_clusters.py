@@ -1,4 +1,4 @@
-"""Finds, measures and removes the databases of this package in a browser."""
+"""Finds and removes the databases of this package in a browser."""
 
 import asyncio
 from typing import Any

@@ -22,7 +22,7 @@ from wraft.transport.keeper import Unsupported, view_key_of
 from wraft.transport.keeper.unstable import Platform
 from wraft.web import html as h
 from wraft.web._shell.page.urls import introducer_urls, other_links, own_link, owner_link
-from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line
+from wraft.web._shell.ui.messages import KIND_NAMES, button, dialog, error_text, line, more_view
 from wraft.web._shell.ui.saving import CHANGING_KIND
 
 if TYPE_CHECKING:
@@ -165,6 +165,7 @@ class Invitation:
             self._rotation.notes.is_new and line("link-is-new", _IS_NEW, "together", "status"),
             is_cut_off and line("cut-off", error, "problem", "status"),
             not is_stored and state,
+            keeping is not None and not status.keepers and more_view(_storing_error(keeping)),
             h.div(ways, hidden=not is_ready),
             not facts.is_changing_kind and options,
             h.p(button("Done", "close-invite", self.close, ""), class_="buttons"),
@@ -336,12 +337,15 @@ def _progress(keeping: Keeping, status: Status, noun: str) -> str:
         )
         return f"{step} Keep this page open."
     if not status.keepers:
-        failure = f"The last attempt failed: {error_text(keeping.error)}. " if keeping.error else ""
-        why = next((f"{one.error} " for one in keepers if one.error), failure)
-        return f"The server has no copy yet. {why}This page keeps trying to store one."
+        return "The server has no copy yet."
     days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
     unused = f"if nobody opens the edit link for {days} days"
     return f"The server deletes its copy of the {noun} {unused}." if days else ""
+
+
+def _storing_error(keeping: Keeping) -> str:
+    failure = f"The last attempt failed: {error_text(keeping.error)}." if keeping.error else ""
+    return next((one.error for one in keeping.transport.keepers if one.error), failure)
 
 
 def keep_command(

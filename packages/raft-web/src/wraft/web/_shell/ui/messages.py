@@ -41,7 +41,9 @@ def choice(label: str, hint: str, **radio: object) -> h.Element:
 def more_view(*lines: str) -> h.Child:
     """Return the lines that few people need, folded away behind "More"."""
     paragraphs = [h.p(one) for one in lines if one]
-    return bool(paragraphs) and h.details(h.summary("More"), paragraphs, class_="more")
+    return bool(paragraphs) and h.details(
+        h.summary("More"), paragraphs, class_="more", data_testid="more"
+    )
 
 
 def dialog(name: str, content: h.Child, on_close: Callable[[], None]) -> h.Element:

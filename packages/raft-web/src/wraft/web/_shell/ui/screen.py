@@ -171,9 +171,12 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
         yield Banner("problem", text, kind="halted", more=_mismatch_details(status))
     if status.comparison.replay_differs and status.error is None:
         yield Banner("replay", "If the data looks right:", {"accept-replay": "Keep it as it is…"})
-    if text := facts.keeper_error:
-        buttons = {"copy-gone": "Restore it…"} if facts.is_gone and facts.may_recover else {}
-        yield Banner("keeper-error", text, buttons, error=text)
+    if (error := facts.keeper_error) and facts.is_gone:
+        buttons = {"copy-gone": "Restore it…"} if facts.may_recover else {}
+        yield Banner("keeper-error", error, buttons, error=error)
+    elif error:
+        text = "The server has a problem. If it lasts, tell the site's owner."
+        yield Banner("keeper-error", text, error=error, more=error)
     if status.peers.other_clusters:
         text, buttons = _SPLIT, {"switch-version": "Switch this device…"}
         if status.keepers and status.leader:  # If it left, the keepers would give it this again.
