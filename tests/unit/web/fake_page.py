@@ -30,8 +30,7 @@ def check_length(node: Node) -> None:
         is_banner = "banner" in str(node.attributes.get("class")).split()
         if limit := MAX_WORDS.get("banner" if is_banner else node.tag):
             text = re.sub("“.*?”", "…", _text(node, without=_NOT_PROSE))
-            if len(text.split()) > limit:
-                open("/tmp/look_long", "a").write(f"{len(text.split())} {text}\n")
+            assert len(text.split()) <= limit, f"more than {limit} words: {text}"
         else:
             check_length(node.children)
 

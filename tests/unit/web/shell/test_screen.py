@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
+from tests.unit.web.fake_page import MAX_WORDS
 from wraft.core import Role
 from wraft.storage.localstorage import QUOTA
 from wraft.web._shell.storage.cluster_store import has_data
@@ -153,3 +154,23 @@ def test_local_storage_that_is_almost_full_is_a_warning(space: int | None, warne
 def test_a_quota_that_is_almost_used_up_is_a_warning(usage: int, quota: int, warned: bool) -> None:
     warning = storage_warning(StorageEstimate(None, usage, quota), local_space=None)
     assert ("storage for this site is almost full" in warning) is warned
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        *({"replacement": one, "has_pending": True} for one in ("moved", "closed")),
+        *(
+            {"is_outdated": True, "lacks_release": True, "update": one}
+            for one in ("stale", "failed")
+        ),
+        {"is_outdated": True},
+        {"has_left_behind": True, "has_old_version": True},
+        {"may_recover": True, "has_keepers": True},
+        {"connection_error": UNREACHABLE},
+        {"keeper_error": "A server can say anything. " * 10},
+    ],
+)
+def test_the_longest_banners_are_short(changes: dict[str, Any]) -> None:
+    (banner,) = decide(Facts(make_status(leader=None), "list", **changes)).banners
+    assert len(banner.text.split()) <= MAX_WORDS["banner"]
