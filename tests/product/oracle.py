@@ -19,6 +19,7 @@ from tests.product.world import Element
 
 _BOT = "bot"
 _UNDECIDED = "Connecting…", "Saving…"
+_FOR_OWNERS = "owner-link", "new-link", "change-kind", "choose-kept", "kept-link"
 
 
 class BrokenPromise(Exception):
@@ -56,6 +57,26 @@ def saved_facts(page: Element) -> set[str]:
 
 def claims_server(page: Element) -> bool:
     return "You can close this page" in page.text_of("saving")
+
+
+def name_on(page: Element) -> str:
+    """Return who the bar says that its user is, or "". A name here is its own initial."""
+    return page.text_of("own-person").removeprefix("You")
+
+
+def check_who_is_who(page: Element, names: set[str], *, may_own: bool) -> None:
+    """Check that a page calls its user by one of their names, and offers no more than is theirs."""
+    who, rows = " or ".join(sorted(names)), rows_of(page)
+    shown = {name_on(page), *(row.mark for row in rows if row.element.matches(".mine"))}
+    for name in sorted(shown - names - {""}):
+        raise BrokenPromise("who is who", f"{who} has become {name}")
+    if may_own:
+        return
+    for control in filter(page.find, _FOR_OWNERS):
+        raise BrokenPromise("who is who", f"the guest {who} is offered {control}")
+    for slot in page.all(".taken") + page.all(".free"):
+        if slot.text_of("<button") not in {"", "Take"}:
+            raise BrokenPromise("who is who", f"the guest {who} can free or remove {slot.text}")
 
 
 def _claimed_copies(page: Element) -> int:

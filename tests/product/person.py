@@ -7,7 +7,15 @@ from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, TypeVar
 
-from tests.product.oracle import BrokenPromise, Row, claims_server, rows_of, saved_facts
+from tests.product.oracle import (
+    BrokenPromise,
+    Row,
+    check_who_is_who,
+    claims_server,
+    name_on,
+    rows_of,
+    saved_facts,
+)
 from tests.product.world import Connectivity, Element, ScriptedDevice
 from wraft.transport.common import Durability
 from wraft.transport.common.unstable import durability_of
@@ -19,6 +27,9 @@ T = TypeVar("T")
 
 GLANCE = 0.06
 """Seconds between two actions of one step."""
+_READING_TIME = 0.8
+"""Seconds. Longer than a double tap."""
+_WRONG_SECRET = "0" * 24
 
 
 class Unavailable(Exception):
@@ -50,6 +61,10 @@ class Person:
         """The tab shows a separate list, which is not the subject of the story."""
         self._has_fragile_changes = False
         self._has_said_name = False
+        self._names = {name}
+        """Whom this person has confirmed to be. A killed browser can forget that it was undone."""
+        self.may_own = False
+        """This person has created the list, or has opened its owner link."""
         self.is_misinformed = False
         """The page's claim about the server is older than a disaster, which it may not know of."""
         self._replaced = ""
@@ -77,6 +92,7 @@ class Person:
                 if not page.find("link-is-new"):
                     raise BrokenPromise("the page tells the truth", "a new link is not announced")
             self.key = key
+            check_who_is_who(page, self._names, may_own=self.may_own)
             self._oracle.on_page(self.name, page, self._story.number_of(key))
             self.is_misinformed &= claims_server(page)
             if self._story.must_be_on_server(self, page) and key == self._story.keys[-1]:
@@ -120,11 +136,13 @@ class Person:
     async def app(self) -> Element:
         """Come to the page, and get any dialogs out of the way."""
         await self.do_open(0)
-        for _ in range(4):
+        for _ in range(6):
             page = await self.look()
             if (dialog := dialog_of(page)) is None:
-                return page
-            if dialog.matches(".profile"):
+                if name_on(page) in {"", self.name}:
+                    return page
+                await self.press("own-person", "other-person")
+            elif dialog.find("own-name"):
                 await self._say_name(dialog)
             else:
                 await self.click(dialog.all("<button")[-1])
@@ -134,8 +152,12 @@ class Person:
         self._has_said_name = True
         await self.device.enter(dialog.all("own-name")[0], self.name)
         await self._story.wait(GLANCE)
-        if (await self.look()).text_of("confirm") == f"I am {self.name}":
-            await self.press("confirm")
+        if (await self.look()).text_of("confirm-person") == f"I am {self.name}":
+            await self._confirm_person()
+
+    async def _confirm_person(self) -> None:
+        await self._story.wait(_READING_TIME)
+        await self.press("confirm-person")
 
     async def _row(self, number: int, control: str) -> tuple[Row, Element]:
         row = pick([row for row in rows_of(await self.app()) if row.element.find(control)], number)
@@ -233,7 +255,8 @@ class Person:
         page = await self.look()
         if not page.find("confirm"):
             page = await self.app()
-            buttons = [button for one in page.all(".banner") for button in one.all("<button")]
+            banners = [one for one in page.all(".banner") if one.name != "owner-notice"]
+            buttons = [button for one in banners for button in one.all("<button")]
             others = page.all("try-again") + page.all(".retry")
             await self._answer(page, pick(buttons + others, number))
         await self.press("cancel" if number == 3 else "confirm")
@@ -292,10 +315,23 @@ class Person:
         self._replaced = key  # A change of kind may need no confirmation.
         await self.press("make-link")
 
+    async def read_owner_secret(self) -> str:
+        await self.choose("for-owners")
+        link: str = (await self.look()).all("owner-link")[0].attributes["value"]
+        await self.press("close-owner-link")
+        return link.partition("/owner=")[2]
+
+    async def do_keep(self, _: int) -> None:
+        """Follow the advice to keep the owner link."""
+        await self.app()
+        await self.press("keep-owner-link", "close-owner-link")
+
     async def do_own(self, _: int) -> None:
         """Open the owner link."""
         await self.do_close(0)
-        await self.device.open(f"?shared&owner#{self.key or self._story.keys[-1]}/")
+        self.may_own = True
+        key = self.key or self._story.keys[-1]
+        await self.device.open(f"?shared#{key}/owner={self._story.owner_secret}")
 
     async def do_follow(self, _: int) -> None:
         await self.visit(self._story.keys[-1])
@@ -368,6 +404,59 @@ class Person:
             await self._story.wait(0.01)
         raise Unavailable
 
+    # --- mistaken and mischievous guests ----------------------------------------------------------
+
+    async def do_name(self, _: int) -> None:
+        await self._open_name_dialog()
+        await self.app()
+
+    async def _open_name_dialog(self) -> Element:
+        await self.do_open(0)
+        await self._story.wait(_READING_TIME)
+        if not (await self.look()).find("own-name"):
+            await self.app()
+            await self.press("own-person")
+        return await self.look()
+
+    async def _pick_somebody(self, number: int) -> str:
+        """Tap a name that the page offers, and return it."""
+        page = await self._open_name_dialog()
+        button = pick([one for one in page.all("known-person") if one.text != self.name], number)
+        await self.click(button)
+        return button.text
+
+    async def do_mistap(self, number: int) -> None:
+        """Double-tap somebody else's name, and then enter the right one."""
+        await self._pick_somebody(number)
+        if not pick((await self.look()).all("confirm-person"), 0).attributes.get("disabled"):
+            await self.press("confirm-person")
+        await self.do_name(0)
+
+    async def do_pose(self, number: int) -> None:
+        """Continue as somebody else, look into another list, and then correct the name."""
+        self._names.add(name := await self._pick_somebody(number))
+        await self._confirm_person()
+        _, elsewhere = await self._glimpse("#new-devices")
+        check_who_is_who(elsewhere, {self.name}, may_own=True)
+        await self.do_open(0)
+        await self._story.wait(_READING_TIME)
+        await self.press("own-person")
+        if not (await self.look()).find("own-name"):
+            await self.press("other-person")
+            if name_on(await self.look()) == name:
+                raise BrokenPromise("who is who", f"{self.name} cannot stop being {name}")
+        await self.app()
+
+    async def do_usurp(self, number: int) -> None:
+        """Make up an owner link, and look for what only owners are offered."""
+        await self.do_close(0)
+        key = self.key or self._story.keys[-1]
+        guesses = f"&owner#{key}/", f"#{key}/owner=", f"#{key}/owner={_WRONG_SECRET}"
+        await self.device.open("?shared" + pick(guesses, number))
+        await self._story.wait(_READING_TIME)
+        await self.choose("for-owners")
+        await self.press("close-owner-link")
+
     # --- other sites, which can redirect to any address -------------------------------------------
 
     async def do_lure(self, number: int) -> None:
@@ -391,7 +480,7 @@ class Person:
         victim = self.key or self._story.keys[-1]
         stranger = await self._story.start_stranger(victim, has_view_link=has_view_link)
         try:
-            yield await self._glimpse(f"?shared&owner#{stranger.key}/")
+            yield await self._glimpse(f"?shared#{stranger.key}/owner={_WRONG_SECRET}")
         finally:
             stranger.may_leave.set()
 
@@ -497,7 +586,7 @@ class Person:
             await self.press("confirm")
         page = await self.app()
         offers = "try-again", "open-new-link", "rejoin", "add-left-behind", "decline-link"
-        for name in *offers, "use-update":
+        for name in *offers, "use-update", "dismiss-owner-notice":
             if page.find(name):
                 await self.press(name)
                 return

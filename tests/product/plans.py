@@ -61,6 +61,9 @@ FEATURES = {
 A `+` joins steps of one person that would seldom follow each other by chance.
 """
 
+_GUESTS = "mistap pose pose usurp"
+"""What a guest does on arrival, while the page still offers the names of the others."""
+
 _OTHER_HISTORY = re.compile(r"author\.(release|older|fork|revert|random)|bot\.newer")
 
 
@@ -110,7 +113,19 @@ def generate(seed: int) -> Plan:
         kind, steps = "default", ["A.share"] * rng.randrange(2) + steps
     if kind == "kept" and rng.random() < 0.5:
         steps.append("turns")
-    return Plan(app, kind, rng.choice(("disk", "disk", "browser")), seed, tuple(steps))
+    durability = rng.choice(("disk", "disk", "browser"))
+    if rng.random() < 0.25:
+        _add_guests(steps, rng)
+    return Plan(app, kind, durability, seed, tuple(steps))
+
+
+def _add_guests(steps: list[str], rng: Random) -> None:
+    for guest in PEOPLE[1:]:
+        other = rng.choice(PEOPLE.replace(guest, ""))
+        mischief = f"{guest}.{rng.choice(_GUESTS.split())}{rng.randrange(4) or ''}"
+        place = min(rng.randrange(len(steps)), rng.randrange(len(steps)))
+        steps[place:place] = f"{other}.name", f"{other}.book", mischief, f"{guest}.book"
+    steps.insert(rng.randrange(len(steps)), "A.keep")
 
 
 def shrink(plan: Plan, fails: Callable[[Plan], bool]) -> Plan:

@@ -76,6 +76,7 @@ class Story:
         self.oracle = Oracle()
         self.keys: list[str] = []
         """The keys of the list's links, oldest first."""
+        self.owner_secret = ""
         self.reached: set[str] = set()
         self.log: list[str] = []
         self.is_forked = False
@@ -102,9 +103,12 @@ class Story:
         """:raises BrokenPromise: the product has a bug"""
         await self.world.server.start()
         creator = self._people["A"]
+        creator.may_own = True
         await creator.device.open("" if self._plan.kind == "default" else f"#new-{self._plan.kind}")
         await self._expect(creator.device, lambda page: bool(page.find("saving")), "no dead end")
         await creator.look()
+        if any(".own" in step for step in self._plan.steps):
+            self.owner_secret = await creator.read_owner_secret()
         for step in self._plan.steps:
             self.note(step)
             await self._perform(*_STEP.findall(step)[0])

@@ -35,6 +35,11 @@ BUGS = {
         "self.room.salvage",
         "lambda: type(own := self.node.contents)(self.page.make_state(), own.timeline)",
     ),
+    "who is who": (
+        "web/_shell/model/identity.py",
+        "self._note(continues_as=None if",
+        "self._set_own(profile); self._note(continues_as=None if",
+    ),
 }
 """For each promise, a bug that breaks it: the file, the right code and the wrong code."""
 

@@ -47,7 +47,8 @@ def card(room: Room[Plan], id: str, slot: Slot) -> h.Element:
     if look == "free" and room.is_owner:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))
     texts = h.strong(slot.label), h.div(holder, class_="holder", aria_live="polite")
-    return h.li(texts, buttons if saved and room.can_write else None, key=id, class_=look)
+    may_change = room.can_write and (mine or not slot.holder or room.is_owner)
+    return h.li(texts, buttons if saved and may_change else None, key=id, class_=look)
 
 
 def missing_items(plan: Plan, other: Plan) -> Iterator[tuple[str, object]]:

@@ -45,6 +45,8 @@ class Plan(Struct):
 
     @command
     def free(self, context: Context, id: str, holder: str) -> None:
+        if context.sender != holder and not context.is_owner:
+            raise Refused("Only the organiser can free somebody else's slot.")
         if (slot := self.slots.get(id)) and slot.holder == holder:  # not a later holder's
             self.slots[id] = Slot(slot.label)
 

@@ -19,7 +19,7 @@ from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.transport.common import Durability, Kind, PeerStats, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
-from wraft.web._shell.model.identity import make_owner
+from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
@@ -180,6 +180,7 @@ class Devices:
         self.key = new_key(Durability.DISK)
         self.network = MemoryNetwork()
         self.keepers: tuple[str, ...] = ()
+        self.owner_secret = ""
         self._later_networks: defaultdict[str, MemoryNetwork] = defaultdict(MemoryNetwork)
         self.tasks: dict[Browser, asyncio.Task[bool]] = {}
 
@@ -194,12 +195,13 @@ class Devices:
         browser = Browser(target_size=target_size)
         browser.key, browser.network = self.key, self.network
         browser.settings = msgspec.structs.replace(browser.settings, keepers=self.keepers)
-        if as_owner:
-            make_owner(browser.store.with_key(self.key))
+        if as_owner and not bootstrap:
+            Ownership(browser.store.with_key(self.key)).claim(self.owner_secret)
         await self.reload(browser, bootstrap=bootstrap)
         await browser.until(lambda: browser.page.screen == "running")
-        if bootstrap:  # Otherwise the creator's entry would be written in the middle of a test.
+        if bootstrap:  # Otherwise the owners' digest would be written in the middle of a test.
             await browser.until(lambda: bool(browser.session.node.admin.metadata))
+            self.owner_secret = browser.session.room.ownership.secret
         return browser
 
     async def close(self, browser: Browser) -> None:

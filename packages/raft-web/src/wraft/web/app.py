@@ -151,7 +151,10 @@ class Room(Protocol[T_co]):
 
     @property
     def is_owner(self) -> bool:
-        """Whether `me` created the data or has opened its owner link. See `Context.is_owner`."""
+        """Whether this device created the data or has opened its owner link.
+
+        If an app reads this, the creator is told once to keep that link. See `Context.is_owner`.
+        """
 
     @property
     def people(self) -> Sequence[Person]:

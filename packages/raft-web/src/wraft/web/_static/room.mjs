@@ -95,6 +95,8 @@ export function mountModule(module, element, python) {
     };
     // Reading it makes the shell ask who the user is.
     Object.defineProperty(snapshot, "me", { get: () => (me = decode(python.me(), me)) });
+    // Reading it makes the shell tell the creator to keep the owner link.
+    Object.defineProperty(snapshot, "isOwner", { get: () => python.is_owner() });
     queueMicrotask(notify); // `snapshot` has cancelled the shell's refresh.
     return Object.freeze(snapshot);
   }

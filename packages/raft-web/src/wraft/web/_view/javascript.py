@@ -94,11 +94,14 @@ class ModuleRoot:
             }
             for change, number in self._changes.items()
         ]
-        facts = {"route": room.route, "canWrite": room.can_write, "isOwner": room.is_owner}
+        facts = {"route": room.route, "canWrite": room.can_write}
         return encode({"changes": changes, "people": [*map(_person, room.people)], **facts})
 
     def state(self) -> str:
         return encode(self._room.optimistic_state)
+
+    def is_owner(self) -> bool:
+        return self._room.is_owner
 
     def me(self) -> str:
         return encode(_person(self._room.me))

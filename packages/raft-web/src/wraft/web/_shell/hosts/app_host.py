@@ -19,13 +19,13 @@ from wraft.transport.common import JsonDecoder
 from wraft.transport.common.unstable import LINK_QUERY
 from wraft.web._shell.hosts.parent_page import Instruction, ParentPage
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
-from wraft.web._shell.model.identity import make_owner
 from wraft.web._shell.model.link_rotation import choose_kind
+from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.page.urls import (
     OVERVIEW,
+    find_owner_secret,
     format_fragment,
-    is_owner_link,
     parse_fragment,
     repair_link,
 )
@@ -111,10 +111,12 @@ class AppHost:
             )
             await self._show_overview()
             return
-        fragment, for_owner = parse_fragment(text), is_owner_link(str(location.search))
-        if for_owner and fragment.key is not None:
-            make_owner(self._tab.store(fragment.key))
-        if for_owner or text != location.hash:  # People copy the address to invite others.
+        secret = find_owner_secret(f"{location.search}{location.hash}")
+        if secret is not None and (key := parse_fragment(text).key):
+            Ownership(self._tab.store(key)).claim(secret)
+            text = format_fragment(key, "/")
+        fragment = parse_fragment(text)
+        if text != location.hash:  # People copy the address to invite others.
             _set_address(LINK_QUERY + text)
         if fragment.key is not None:
             _set_address(_with_query(text))
@@ -213,7 +215,9 @@ class AppHost:
         text = str(location.hash)
         fragment = parse_fragment(text)
         runner, viewing = self._tab.runner, self._tab.viewing
-        if viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
+        if find_owner_secret(text) is not None:
+            location.reload()
+        elif viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
             _set_address(format_fragment(str(viewing.key), fragment.route))
             viewing.set_route(fragment.route)
         elif runner is None or fragment.view_key or fragment.key not in {None, runner.store.key}:

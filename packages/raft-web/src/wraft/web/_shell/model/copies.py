@@ -25,7 +25,7 @@ from wraft.core.unstable import Codec, Contents, Timeline
 from wraft.storage.localstorage.unstable import keys_under
 from wraft.transport.common import new_key, new_member_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
-from wraft.web._shell.model.identity import make_owner
+from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import (
     OLD_VERSIONS,
     ClusterStore,
@@ -74,7 +74,7 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     except StorageError:
         await delete_cluster(new.area, new.browser, new.app, new.name)
         raise
-    make_owner(new)
+    await Ownership(new).create()
 
 
 class Copies:

@@ -1,8 +1,9 @@
-"""The identity of this browser's user, who may have several devices and may be an owner.
+"""The identity of this browser's user, who may have several devices.
 
 A browser has one `Profile`, which it uses when entering new clusters. A cluster's metadata, which
-keepers store encrypted, lists its creator and the people who have chosen a name. A new device
-adopts the entry that its user picks. Nothing is verified, because members trust each other.
+keepers store encrypted, lists the people who have chosen a name. Another device can continue as one
+of them, in that cluster only, but never writes their entry, so a mistake cannot rename anybody.
+Nothing is verified, because members trust each other.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 from wraft.transport.common import JsonDecoder
+from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import IDENTITY
 from wraft.web._shell.storage.people import PERSON, Listing, people_in
 
@@ -142,7 +144,6 @@ class Directory:
 
     def __init__(self) -> None:
         self.profiles: dict[str, Profile] = {}
-        self.owners: set[str] = set()
         self.metadata: Mapping[str, bytes] = {}
         """The entries from which these are decoded."""
 
@@ -150,17 +151,20 @@ class Directory:
         entries = {key: value for key, value in metadata.items() if key.startswith(PERSON)}
         if entries == self.metadata:
             return
-        self.metadata, self.profiles, self.owners = entries, {}, set()
+        self.metadata, self.profiles = entries, {}
         for person, entry in people_in(entries).items():
-            name = clean_name(entry.name or _made_up_name(person)) or "?"
+            name = clean_name(entry.name) or "?"
             colour = entry.colour % len(COLOURS)
-            self.profiles[person] = Profile(name, colour, chosen=bool(entry.name), id=person)
-            if entry.is_owner:
-                self.owners.add(person)
+            self.profiles[person] = Profile(name, colour, chosen=True, id=person)
+
+    def find(self, name: str) -> Profile | None:
+        """Return a person with this name, ignoring case."""
+        wanted = name.casefold()
+        return next((one for one in self.profiles.values() if one.name.casefold() == wanted), None)
 
     def name_of(self, person: str, default: str = "") -> str:
         """Return a person's chosen name, else `default`, else a generated name or "Somebody"."""
-        if person in self.profiles and self.profiles[person].chosen:
+        if person in self.profiles:
             return self.profiles[person].name
         return default or (_made_up_name(person) if person.startswith(PERSON) else "Somebody")
 
@@ -169,47 +173,38 @@ class _Notes(msgspec.Struct):
     """What this browser stores about its user in one cluster."""
 
     person: str = ""  # It stays when the browser's profile becomes that of another person.
-    is_owner: bool = False
+    continues_as: Profile | None = None  # a listed person, instead of `person`
     has_arrived: bool = False  # "Who are you?" was answered, or was unnecessary.
-    is_renamed: bool = False  # The browser's profile is newer than the cluster's entry.
-
-
-def make_owner(store: ClusterStore) -> None:
-    """Make this browser's user an owner of a cluster. Call it before its member starts."""
-    store.save(IDENTITY, replace(store.load(IDENTITY, _Notes), is_owner=True))
+    renamed: Profile | None = None  # newer than the cluster's entry for `person`
 
 
 class Identity:
-    """This browser's user in one cluster.
+    """This browser's user in one cluster."""
 
-    :param is_creator: the user has just created the cluster, and is therefore its owner
-    """
-
-    def __init__(self, store: ClusterStore, *, is_creator: bool = False) -> None:
+    def __init__(self, store: ClusterStore) -> None:
         self.directory = Directory()
+        self.ownership = Ownership(store)
         self._store = store
         self._own = load_profile(store.area)
         self._notes = store.load(IDENTITY, _Notes)
-        self._note(
-            person=self._notes.person or self._own.id, is_owner=self._notes.is_owner or is_creator
-        )
+        self._note(person=self._notes.person or self._own.id)
 
     @property
     def profile(self) -> Profile:
         """The person. A name that is another person's here does not count as chosen."""
         person, own, listed = self._notes.person, self._own, self.directory.profiles
-        if self._notes.is_renamed:
-            return replace(own, id=person)
-        if person in listed and listed[person].chosen:
-            return listed[person]
-        if own.chosen and all(one.name != own.name for one in listed.values()):
+        if other := self._notes.continues_as:
+            return listed.get(other.id, other)
+        if known := self._notes.renamed or listed.get(person):
+            return known
+        if own.chosen and self.directory.find(own.name) is None:
             return replace(own, id=person)
         return Profile(_made_up_name(person), own.colour, id=person)
 
     @property
-    def is_owner(self) -> bool:
-        """Whether they made the cluster or opened its owner link, on any of their devices."""
-        return self._notes.is_owner or self._notes.person in self.directory.owners
+    def can_rename(self) -> bool:
+        """False while the user continues as a person who chose their name on another device."""
+        return self._notes.continues_as is None
 
     @property
     def has_arrived(self) -> bool:
@@ -223,37 +218,41 @@ class Identity:
     def candidates(self) -> list[Profile]:
         """Return the other listed people by name, unless the user has a name here."""
         listed = () if self.profile.chosen else self.directory.profiles.values()
-        others = (one for one in listed if one.id != self._notes.person)
-        return sorted(others, key=lambda one: (one.chosen, one.name.casefold()))
+        return sorted(listed, key=lambda one: one.name.casefold())
 
     def rename(self, name: str, colour: int) -> None:
-        """Change the name and the colour."""
+        """Change the name and the colour of this browser's own person."""
         self._set_own(replace(self._own, name=name, colour=colour, chosen=True))
-        self._note(is_renamed=True)
+        self._note(renamed=replace(self._own, id=self._notes.person))
 
-    def become(self, profile: Profile) -> None:
-        """Continue as a listed person, or as a `new_profile`, who is not an owner."""
-        self._set_own(profile)
-        self._note(
-            person=profile.id, is_owner=self._notes.is_owner and profile.chosen, is_renamed=False
-        )
+    def continue_as(self, profile: Profile) -> None:
+        """Act as a listed person in this cluster, until `leave`."""
+        self._note(continues_as=None if profile.id == self._notes.person else profile)
+
+    def leave(self) -> None:
+        """Undo `continue_as`, or else become a new person, as on a shared device."""
+        if self._notes.continues_as:
+            self._note(continues_as=None)
+        else:
+            self._set_own(new_profile())
+            self._note(person=self._own.id, renamed=None)
 
     def inherit(self, earlier: Iterable[ClusterStore]) -> None:
         """On arrival, be the same person as under the latest of these earlier links."""
         for store in () if self.has_arrived else earlier:
             if (old := store.load(IDENTITY, _Notes)).person:
-                self._note(**asdict(old) | {"is_owner": old.is_owner or self._notes.is_owner})
+                self._note(**asdict(old))
                 return
 
     def unpublished(self) -> dict[str, bytes]:
         """Return the metadata that the cluster lacks about this person."""
         profile, listed = self.profile, self.directory.metadata
-        name = profile.name if profile.chosen else ""
-        is_needed = profile.chosen or (self.is_owner and not self.directory.owners)
-        entry = msgspec.json.encode(Listing(name, profile.colour, self.is_owner))
+        if not (profile.chosen and self.can_rename):
+            return {}
+        entry = msgspec.json.encode(Listing(profile.name, profile.colour))
         if listed.get(profile.id) == entry:
-            self._note(is_renamed=False)  # From now on, follow their other devices.
-        elif is_needed and (profile.id in listed or len(listed) < MAX_LISTED):
+            self._note(renamed=None)
+        elif profile.id in listed or len(listed) < MAX_LISTED:
             return {profile.id: entry}
         return {}
 

@@ -303,6 +303,7 @@ class LinkRotation:
             self.note_predecessors(metadata)
             related = self._related()
             self._identity.inherit(related)
+            self._identity.ownership.inherit(related, metadata)
             self.left_behind = [one for one in related if self._has_changes(one)]
             self._start("adopt", lambda: self._adopt_all(related))
 
@@ -362,6 +363,7 @@ class LinkRotation:
         metadata = {person: json.encode(one) for person, one in people} | {EARLIER: proofs}
         await self._store.flush()
         await new.recover()
+        metadata |= self._identity.ownership.pass_on(new)
         await node.admin.prepare_successor(
             new.open(node.node_id), cluster=new.name, metadata=metadata
         )

@@ -281,20 +281,24 @@ class Presence:
         return is_unknown and has_data(self._node.status())
 
     def update(self) -> None:
-        """Follow the cluster's list of people, and add this person to it.
+        """Follow the cluster's people and owners, and publish what it lacks about this device.
 
         Call this after each status change, and periodically to retry a failed attempt.
         """
         identity, status = self.identity, self._node.status()
         identity.directory.update(self._node.admin.metadata)
+        was_owner = identity.ownership.is_owner
+        identity.ownership.update(self._node.admin.metadata)
+        if identity.ownership.is_owner != was_owner:
+            self._scheduler.refresh_app()
         if identity.profile != self._profile:
             self._profile = identity.profile
             self.people.set_profile(self._profile)
             self._on_change()
-        entry = identity.unpublished()
+        entry = identity.unpublished() | identity.ownership.unpublished()
         if not has_data(status):
             return
-        if not identity.has_arrived and not any(one.chosen for one in identity.candidates()):
+        if not identity.has_arrived and not identity.candidates():
             identity.arrive()
         if entry and status.leader and not (self._is_publishing or status.closed or status.error):
             self._is_publishing = True

@@ -27,8 +27,8 @@ OVERVIEW: Final = "overview"
 NEW: Final = {f"new-{kind}": kind for kind in Kind}
 """The fragments that create a cluster of each kind."""
 
-OWNER_QUERY: Final = f"{LINK_QUERY}&owner"
-"""The query of an owner link. It is not secret, because it only prevents accidents."""
+_OWNER_SECRET: Final = re.compile(r"[0-9a-f]{32}/owner=([0-9a-f]*)")
+"""An owner link has its secret after the key, instead of a route."""
 
 
 class Fragment(NamedTuple):
@@ -141,14 +141,15 @@ def own_link(address: PageAddress, key: str, template: str = "") -> str:
     return urljoin(page, template.replace("{key}", key))
 
 
-def owner_link(address: PageAddress, key: str) -> str:
-    """The link that also makes whoever opens it an owner."""
-    return own_link(address, key).replace(f"{LINK_QUERY}#", f"{OWNER_QUERY}#")
+def owner_link(address: PageAddress, key: str, secret: str) -> str:
+    """The link that also makes the device that opens it an owner."""
+    return f"{own_link(address, key)}owner={secret}"
 
 
-def is_owner_link(text: str) -> bool:
-    """Whether this link, or its query, is that of an owner link."""
-    return OWNER_QUERY in unescape(text)
+def find_owner_secret(text: str) -> str | None:
+    """Extract the secret, which may be wrong or cut off; None if the text has no owner link."""
+    found = _OWNER_SECRET.search(unescape(text).lower())
+    return found[1] if found else None
 
 
 def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> dict[str, str]:

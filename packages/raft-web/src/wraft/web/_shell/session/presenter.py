@@ -97,8 +97,8 @@ class Presenter:
             keep_copy=lambda: copies.keep(room.salvage, "replaced"),
             on_removed=partial(self.rotation.note, offers=True),
         )
-        self._has_versions = bool(document.settings.entry) and not document.settings.is_demo
-        """False with `join` and in the demo, whose pages cannot open a restored version."""
+        self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
+        """False with `join` and in the demo, whose pages open no restored version or owner link."""
         self._last_status: Status | None = None
         self._searching = Stopwatch()
         self._borrowed: BorrowedState | None = None
@@ -215,7 +215,7 @@ class Presenter:
             document.redraw()
 
     def _poll_versions(self, status: Status) -> None:
-        if self._has_versions:
+        if self._opens_links:
             self.copies.poll(lambda: self.node.contents, status)
 
     def _keep_title(self) -> None:
@@ -284,7 +284,11 @@ class Presenter:
             may_recover=self.menu.majority.offers,
             should_recover=self.menu.majority.asks,
             has_keepers=self.network.keepers is not None,
-            is_owner=room.is_owner,
+            is_owner=room.ownership.is_owner,
+            should_keep_owner_link=self._opens_links
+            and room.app_uses_owners
+            and room.ownership.should_keep_link,
+            has_wrong_owner_link=room.ownership.has_wrong_link,
             is_kept=keeping is not None,
             keeper_error=notice or "",
             is_gone=is_gone,
@@ -320,8 +324,9 @@ class Presenter:
         entries = (
             h.a(f"Your {facts.noun}s", href="#overview", data_testid="overview"),
             button("Your name and colour…", "edit-person", people.edit),
+            self._opens_links and button("Owner link…", "for-owners", self._show_owner_link),
             button("Save as a file", "save-file", self._save_file),
-            self._has_versions and versions,
+            self._opens_links and versions,
         )
         rows = status_rows(facts.status, self.room.internals, self.network.direct)
         menu = self.menu.toggle(), self.menu.view(facts.status, entries, rows)
@@ -331,6 +336,7 @@ class Presenter:
             bar_view(screen.saving, menu, people.view(), not facts.replacement and invite),
             self.invitation.view(facts),
             self.new_link.view(),
+            self.invitation.owner_link_view(self.room.ownership.secret),
             people.dialog(),
         )
 
@@ -340,6 +346,8 @@ class Presenter:
         return {
             **self.menu.actions,
             "accept-replay": self._ask_to_accept_replay,
+            "keep-owner-link": self._show_owner_link,
+            "dismiss-owner-notice": self.room.ownership.dismiss_notice,
             "save-borrowed": self._save_file,
             "open-new-link": self.rotation.open,
             "add-left-behind": self._add_left_behind,
@@ -357,6 +365,10 @@ class Presenter:
         self.poll()  # It retires the versions that have nothing to add, and updates the banner.
         if not self._facts().has_old_version:
             self.rotation.add_left_behind()
+
+    def _show_owner_link(self) -> None:
+        self.room.ownership.dismiss_notice()
+        self.invitation.open_owner_link()
 
     def _ask_to_accept_replay(self) -> None:
         lines = ("Items may be missing or different, and deleted ones may be back. This is final.",)

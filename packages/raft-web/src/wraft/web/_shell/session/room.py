@@ -119,6 +119,9 @@ class MemberRoom(BaseRoom):
         """The message about the last refused change, or ""; None before the first change."""
         self.do: Any = Commands(type(node.state), self.propose)
         self.internals = internals
+        self.ownership = identity.ownership
+        self.app_uses_owners = False
+        """The app has read `is_owner`, so its creator is told to keep the owner link."""
         self.presence = Presence(document, node, store, identity)
         self.people_bar = PeopleBar(document, self.presence)
         self.pending = PendingChanges(document, lambda: node.queued)
@@ -130,6 +133,7 @@ class MemberRoom(BaseRoom):
     def borrow(self, contents: Contents) -> None:
         """Show another device's state. The app gets a copy, so that it cannot alter an export."""
         self.borrowed, self._borrowed_copy = contents, copy_contents(contents).state
+        self.ownership.update(contents.metadata)
 
     @property
     def state(self) -> Any:
@@ -154,7 +158,9 @@ class MemberRoom(BaseRoom):
         if not changes:
             return None
         now, version = self._node.now(), self.status.state.version
-        guess = partial(Guess, self.presence.people.me.id, now, version, is_owner=self.is_owner)
+        guess = partial(
+            Guess, self.presence.people.me.id, now, version, is_owner=self.ownership.is_owner
+        )
         return optimistic.of(
             lambda: self._node.contents if base is None else copy_contents(base), changes, guess
         )
@@ -205,7 +211,7 @@ class MemberRoom(BaseRoom):
 
         try:
             sender = self.presence.people.me.id
-            self._node.enqueue(command, done, sender=sender, is_owner=self.is_owner)
+            self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
         except (RaftError, TypeError) as error:  # User input, such as a lone surrogate, can do it.
             self._on_failure(error if isinstance(error, RaftError) else CommandFailed(str(error)))
             raise  # This ends the handler before it clears or closes the field with the text.
@@ -247,7 +253,8 @@ class MemberRoom(BaseRoom):
 
     @property
     def is_owner(self) -> bool:
-        return self.presence.identity.is_owner
+        self.app_uses_owners = True
+        return self.ownership.is_owner
 
     @property
     def people(self) -> tuple[Person, ...]:

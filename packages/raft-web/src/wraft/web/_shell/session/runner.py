@@ -119,6 +119,9 @@ class MemberRunner:
         """Make the node, and the parts below and above it."""
         document, page, store = self._document, self._page, self.store
         priority = await voter_priority(document.window)
+        identity = Identity(store)
+        if bootstrap:
+            await identity.ownership.create()
         network = self._connect()
         transport, keepers = network.direct, network.keepers
         storage = store.open(member, on_lost=self._on_storage_lost)
@@ -165,7 +168,7 @@ class MemberRunner:
             store,
             self.route,
             internals,
-            identity=Identity(store, is_creator=bootstrap),
+            identity=identity,
             keeps_refused=page.options.keeps_refused,
         )
         return Presenter(

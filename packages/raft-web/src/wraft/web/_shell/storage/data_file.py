@@ -6,7 +6,7 @@
 snapshots, the file is opened from `snapshot` instead: the State's bytes in Base64. It never has the
 cluster key, the members or the log. The file of a kept cluster also has `"kind": "kept"`; any other
 file opens as a devices-only cluster, so that opening it never uploads private data.
-`now`, `next_timer` and `timers` are those of the `Timeline`, and `people` has names and owners.
+`now`, `next_timer` and `timers` are those of the `Timeline`, and `people` has names and colours.
 """
 
 from __future__ import annotations

@@ -16,9 +16,8 @@ PERSON: Final = "person:"
 class Listing(msgspec.Struct, frozen=True, array_like=True):
     """A person in the metadata."""
 
-    name: str  # "" if they have not chosen one
+    name: str
     colour: int
-    is_owner: bool
 
 
 _decode_listing: Final = JsonDecoder(Listing).decode

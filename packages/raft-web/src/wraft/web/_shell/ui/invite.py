@@ -1,7 +1,8 @@
 """The dialog "Invite": the link to copy, to scan or to share, and more windows in this browser.
 
 It also offers the two ways to keep the data available when all windows are closed: a new link
-of the kept kind, or a process.
+of the kept kind, or a process. The owner link has a dialog of its own, so that nobody sends it to
+guests by mistake.
 """
 
 from __future__ import annotations
@@ -80,6 +81,7 @@ class Invitation:
         self._codes: dict[str, str] = {}
         """The QR code of each kind of link that the dialog has shown."""
         self._copied = ""
+        self._shows_owner_link = False
         if platform is not None:
             document.spawn(self._offer_view_link(platform))
 
@@ -157,7 +159,6 @@ class Invitation:
             is_stored and state,
             may_move and self._moves(),
             is_ready and self._access == "edit" and self._process(status),
-            is_ready and self._owner_link(is_owner=facts.is_owner),
             key="options",
         )
         return (
@@ -255,27 +256,46 @@ class Invitation:
             ),
         )
 
-    def _owner_link(self, *, is_owner: bool) -> h.Child:
-        if not self._document.settings.entry:  # `join` cannot remove it from the address.
-            return None
-        if not is_owner:
-            return h.p(
-                "If you are an owner, open your owner link for more options.", class_="quiet"
+    def open_owner_link(self) -> None:
+        self._shows_owner_link = True
+
+    def _close_owner_link(self) -> None:
+        self._shows_owner_link = False
+
+    def owner_link_view(self, secret: str) -> h.Element:
+        """Return the dialog with the owner link. A guest has no `secret`."""
+        close = self._close_owner_link
+        content = self._shows_owner_link and (
+            h.h2("Owner link", id="raft-owner"),
+            self._owner_link(secret),
+            h.p(button("Done", "close-owner-link", close, ""), class_="buttons"),
+        )
+        return dialog("owner", content, close)
+
+    def _owner_link(self, secret: str) -> h.Child:
+        noun = self._noun
+        if not secret:
+            return (
+                h.p(f"To manage this {noun} here, open the owner link that its creator has."),
+                h.p(
+                    f"If it is lost, the {noun} keeps working. To own a copy, choose “Save as a "
+                    f"file”, and open that under “Your {noun}s”.",
+                    class_="quiet",
+                ),
             )
-        url = owner_link(self._document.address, self._key)
-        return h.details(
-            h.summary("Your owner link", data_testid="for-owners"),
-            h.p(
-                "Keep it for your other devices, and do not send it to guests. Whoever opens it "
-                f"can change where the {self._noun} is stored, and make a new link.",
-                class_="quiet",
-            ),
+        url = owner_link(self._document.address, self._key, secret)
+        return (
+            h.p("Save it in your notes. You need it on a new device, or if this one is cleared."),
             h.div(
                 h.input(
                     readonly=True, value=url, aria_label="Owner link", data_testid="owner-link"
                 ),
-                self._copy_button("copy-owner-link", url, "copy"),
-                class_="copied",
+                self._copy_button("copy-owner-link", url, "copy primary", autofocus=True),
+                class_="copied link",
+            ),
+            h.p(
+                h.b("Do not send it to guests:"),
+                f" it lets them manage the {noun} and lock you out.",
             ),
         )
 

@@ -14,9 +14,9 @@ from wraft.transport.common import Durability, InvalidInvitationError, Kind
 from wraft.transport.common.unstable import durability_of, kind_of, parse_invitation
 from wraft.web import html as h
 from wraft.web._shell.model.copies import open_copy
-from wraft.web._shell.model.identity import make_owner
 from wraft.web._shell.model.link_rotation import choose_kind
-from wraft.web._shell.page.urls import find_view_key, format_fragment, is_owner_link
+from wraft.web._shell.model.ownership import Ownership
+from wraft.web._shell.page.urls import find_owner_secret, find_view_key, format_fragment
 from wraft.web._shell.storage.cluster_store import (
     ClusterStore,
     StoredCluster,
@@ -225,8 +225,8 @@ class Overview:
             messages.show(f"This is not the link of a {noun}. Copy the whole link and try again.")
         else:
             self._invalid_links.clear()
-            if is_owner_link(link):
-                make_owner(self._store(key))
+            if (secret := find_owner_secret(link)) is not None:
+                Ownership(self._store(key)).claim(secret)
             self._enter(key, bootstrap=False)
 
     async def _ask_to_clear(self, name: str | None = None) -> None:

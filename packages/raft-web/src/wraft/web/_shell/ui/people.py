@@ -14,14 +14,17 @@ from wraft.web._shell.model.identity import (
     clean_name,
     css_colour,
     initials,
-    new_profile,
 )
 from wraft.web._shell.model.presence import Presence
 from wraft.web._shell.ui.document import Document
 from wraft.web._shell.ui.messages import button, dialog
+from wraft.web.app import JsElement
 
 MAX_SHOWN: Final = 4
 """How many of the others have initials of their own."""
+
+CONFIRM_DELAY: Final = 0.6
+"""Seconds before "I am Ben" can be pressed, so that a double tap on "Ben" cannot confirm it."""
 
 
 class PeopleBar:
@@ -34,6 +37,9 @@ class PeopleBar:
         self._edited: Profile | None = None
         """What the dialog began with, while it is open."""
         self._closed = asyncio.Event()
+        self._picked: Profile | None = None
+        """The listed person whom the user has yet to confirm."""
+        self._confirm_timer: asyncio.TimerHandle | None = None
 
     def update(self) -> None:
         """Call `Presence.update`, and ask who the user is if that is necessary."""
@@ -64,27 +70,21 @@ class PeopleBar:
         return h.div(listed, own, class_="presence")
 
     def dialog(self) -> h.Element:
-        return dialog("profile", self._edited is not None and self._form(self._edited), self._close)
+        if self._edited is None:
+            content = None
+        elif self._picked is not None:
+            content = self._question(self._picked)
+        elif self._identity.can_rename:
+            content = self._form(self._edited)
+        else:
+            content = self._continued(self._identity.profile)
+        return dialog("profile", content, self._close)
 
     def _form(self, profile: Profile) -> h.Element:
-        swatches = [
-            h.label(
-                h.input(
-                    type="radio",
-                    name="colour",
-                    value=number,
-                    checked=number == profile.colour,
-                    aria_label=name,
-                ),
-                class_="person",
-                style=_colour(value),
-            )
-            for number, (name, value) in enumerate(COLOURS.items())
-        ]
-        others = [h.li(one.name, style=_colour(one.colour)) for one in self._people.others]
+        is_arriving = not profile.name
         known = [
             button(
-                one.name if one.chosen else f"I created this {self._document.settings.noun}",
+                one.name,
                 "known-person",
                 partial(self._pick, one),
                 "",
@@ -93,17 +93,10 @@ class PeopleBar:
             )
             for one in self._identity.candidates()
         ]
-        title, hint = "Your name and colour", "The others see them, and what you are working on."
-        if known:
-            title, hint = "Who are you?", "Pick your name if you have been here before."
         is_listed = profile.id in self._identity.directory.profiles
-        name = profile.name if profile.chosen else "the organiser"
         return h.form(
-            # With the focus on the first name, a stray key would pick it.
-            h.h2(title, id="raft-profile", tabindex=-1 if known else None, autofocus=bool(known)),
-            h.p(hint, class_="quiet"),
-            h.div(known, class_="known", hidden=not known),
-            h.label("New here? Your name" if known else "Name", for_="raft-name"),
+            h.h2("Who are you?" if is_arriving else "Your name and colour", id="raft-profile"),
+            h.label("Your name, which the others see", for_="raft-name"),
             h.input(
                 id="raft-name",
                 name="name",
@@ -112,22 +105,58 @@ class PeopleBar:
                 autocomplete="off",
                 enterkeyhint="done",
                 data_testid="own-name",
-                on_mount=None if known else lambda field: field.select(),
+                on_mount=_focus_and_select,
                 key=profile.id,
             ),
-            h.fieldset(h.legend("Colour"), swatches, class_="colours"),
-            h.div(
-                h.h3("Also here", id="raft-others"),
-                h.ul(others, class_="people", aria_labelledby="raft-others"),
-                hidden=not (others and profile.name),
-            ),
+            not is_arriving and (_swatches(profile.colour), self._others()),
             h.p(
                 h.button("Save", type="submit", class_="primary", data_testid="save-person"),
-                button("Not now" if known else "Cancel", "cancel-person", self._close, ""),
-                is_listed and button(f"I am not {name}", "other-person", self._leave, "text"),
+                button("Not now" if is_arriving else "Cancel", "cancel-person", self._close, ""),
+                is_listed and not is_arriving and self._leave_button(profile, "text"),
                 class_="buttons",
             ),
+            h.div(
+                h.p("Been here before?", class_="quiet"), known, class_="known", hidden=not known
+            ),
             on_submit=self._save,
+        )
+
+    def _question(self, profile: Profile) -> h.Element:
+        name, noun = profile.name, self._document.settings.noun
+        confirm, is_early = partial(self._continue_as, profile), self._confirm_timer is not None
+        return h.div(
+            h.h2(f"Are you the {name} who was here before?", id="raft-profile"),
+            h.p(f"What you do in this {noun} will count as theirs. If not, choose another name."),
+            h.p(
+                button(f"I am {name}", "confirm-person", confirm, "", disabled=is_early),
+                button("No", "reject-person", self._reject, "", on_mount=lambda one: one.focus()),
+                class_="buttons",
+            ),
+            key="question",
+        )
+
+    def _continued(self, profile: Profile) -> h.Element:
+        noun = self._document.settings.noun
+        return h.div(
+            h.h2(f"You are {profile.name} in this {noun}", id="raft-profile"),
+            h.p("Only the device that chose this name can change it.", class_="quiet"),
+            self._others(),
+            h.p(
+                button("Done", "cancel-person", self._close, "primary"),
+                self._leave_button(profile, ""),
+                class_="buttons",
+            ),
+        )
+
+    def _leave_button(self, profile: Profile, kind: str) -> h.Element:
+        return button(f"I am not {profile.name}", "other-person", self._leave, kind)
+
+    def _others(self) -> h.Element:
+        others = [h.li(one.name, style=_colour(one.colour)) for one in self._people.others]
+        return h.div(
+            h.h3("Also here", id="raft-others"),
+            h.ul(others, class_="people", aria_labelledby="raft-others"),
+            hidden=not others,
         )
 
     def edit(self) -> None:
@@ -150,43 +179,65 @@ class PeopleBar:
         self._closed.clear()
 
     def _close(self) -> None:
-        self._edited = None
+        self._edited = self._picked = None
         self._closed.set()
         if self._identity.directory.profiles:  # Otherwise they may not have arrived yet.
             self._identity.arrive()
 
-    def _save(self, name: str, colour: int) -> None:
-        name = clean_name(name)
-        for known in self._identity.candidates():
-            if known.name.casefold() == name.casefold():
-                self._document.spawn(self._pick(known, is_typed=True))
-                return
-        self._close()
-        if name:
-            self._identity.rename(name, colour)
-            self.update()
-
-    async def _pick(self, profile: Profile, *, is_typed: bool = False) -> None:
-        name, noun = profile.name, self._document.settings.noun
-        is_owner = profile.id in self._identity.directory.owners
-        question = ""
-        if not profile.chosen:
-            name, question = "the organiser", f"Are you the organiser, who created this {noun}?"
-        elif is_owner != self._identity.is_owner:  # One of the two would become an owner.
-            verb = "is" if is_owner else "would become"
-            question = f"{name} {verb} an owner of this {noun}. Are you {name}?"
-        elif is_typed:
-            question = f"Are you the {name} who was here before? If not, choose another name."
-        if question and not await self._document.dialog.confirm(question, f"I am {name}"):
+    def _save(self, name: str, colour: int | None = None) -> None:
+        name, own = clean_name(name), self._people.profile
+        keeps_name = own.chosen and own.name.casefold() == name.casefold()
+        if not keeps_name and (known := self._identity.directory.find(name)):
+            self._pick(known)
             return
         self._close()
-        self._identity.become(profile)
+        if name:
+            self._identity.rename(name, own.colour if colour is None else colour)
+            self.update()
+
+    def _pick(self, profile: Profile) -> None:
+        self._picked = profile
+        if self._confirm_timer is not None:
+            self._confirm_timer.cancel()
+        self._confirm_timer = asyncio.get_running_loop().call_later(CONFIRM_DELAY, self._enable)
+
+    def _enable(self) -> None:
+        self._confirm_timer = None
+        self._document.redraw()
+
+    def _reject(self) -> None:
+        self._picked = None
+
+    def _continue_as(self, profile: Profile) -> None:
+        self._close()
+        self._identity.continue_as(profile)
         self.update()
 
     def _leave(self) -> None:
-        self._identity.become(new_profile())
+        self._identity.leave()
         self.update()
-        self._ask()
+        if self._identity.profile.chosen:
+            self._close()
+        else:
+            self._ask()
+
+
+def _focus_and_select(field: JsElement) -> None:
+    field.focus()
+    field.select()
+
+
+def _swatches(chosen: int) -> h.Element:
+    radio = partial(h.input, type="radio", name="colour")
+    swatches = [
+        h.label(
+            radio(value=number, checked=number == chosen, aria_label=name),
+            class_="person",
+            style=_colour(value),
+        )
+        for number, (name, value) in enumerate(COLOURS.items())
+    ]
+    return h.fieldset(h.legend("Colour"), swatches, class_="colours")
 
 
 def _item(short: str, names: str, style: str | None = None) -> h.Element:

@@ -57,6 +57,8 @@ class Facts(NamedTuple):
     link_error: RaftError | None = None
     awaits_keepers: bool = False  # They have yet to close the old link.
     is_owner: bool = False
+    should_keep_owner_link: bool = False
+    has_wrong_owner_link: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
     has_old_version: bool = False  # of that link's journal, on which those changes may build
@@ -108,7 +110,12 @@ def decide(facts: Facts) -> Screen:
             is_slow=facts.is_slow,
             is_closed=bool(facts.replacement),
         )
-    banners = [*_obstacles(facts, saving), *_delays(facts), *_reminders(facts)]
+    banners = [
+        *_obstacles(facts, saving),
+        *_delays(facts),
+        *_reminders(facts),
+        *_owner_notices(facts),
+    ]
     if not facts.has_app:
         opening = _opening(facts)
         return Screen(saving, banners, opening, opening.message)
@@ -264,6 +271,18 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
         yield Banner("undone-change", _UNDONE)
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
         yield Banner("storage-warning", text)
+
+
+def _owner_notices(facts: Facts) -> Iterator[Banner]:
+    if facts.status.error or facts.replacement:
+        return
+    dismiss = {"dismiss-owner-notice": "Dismiss"}
+    if facts.has_wrong_owner_link:
+        text = "This owner link is incomplete or wrong, so you are a guest here."
+        yield Banner("owner-notice", text, dismiss)
+    elif facts.should_keep_owner_link:
+        text = f"Keep your owner link, to manage this {facts.noun} from another device."
+        yield Banner("owner-notice", text, {"keep-owner-link": "Show it…", **dismiss}, "calm")
 
 
 def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
