@@ -28,6 +28,7 @@ def fill_booking(page: Page) -> None:
     for label in ("Ladder", "Drill", "Cargo bike", "Lawn mower"):
         page.get_by_label("New slot").fill(label)
         page.get_by_label("New slot").press("Enter")
+    page.get_by_test_id("dismiss-owner-notice").click()
     page.get_by_role("button", name="Take: Drill").click()
     page.get_by_test_id("own-name").fill("Ada")
     page.get_by_test_id("save-person").click()

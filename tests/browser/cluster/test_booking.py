@@ -114,8 +114,10 @@ def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     organiser.page.get_by_role("button", name="Remove: Ladder").click()
     organiser.by_id("confirm").click()
     expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_focused()
+    add(organiser, "Saw")
+    expect(guest.page.get_by_role("button", name="Take: Saw")).to_be_visible()
     take(organiser, "Drill", "Ada")
-    expect(guest.page.get_by_role("button", name="Free it: Drill")).to_be_focused()
+    expect(guest.page.get_by_role("button", name="Take: Saw")).to_be_focused()
 
 
 @pytest.mark.nightly

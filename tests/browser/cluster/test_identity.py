@@ -17,6 +17,21 @@ pytestmark = pytest.mark.nightly
 
 def pick(window: Window, name: str) -> None:
     window.by_id("known-person").filter(has_text=name).click()
+    window.by_id("confirm-person").click()
+
+
+def arrive_and_take(window: Window, name: str, label: str) -> None:
+    window.by_id("own-name").fill(name)
+    window.by_id("save-person").click()
+    window.page.get_by_role("button", name=f"Take: {label}").click()
+
+
+def keep_owner_link(window: Window) -> str:
+    window.by_id("keep-owner-link").click()
+    link = window.by_id("owner-link").input_value()
+    window.by_id("close-owner-link").click()
+    expect(window.by_id("owner-notice")).to_be_hidden()
+    return link
 
 
 def expect_holders(window: Window, *holders: str) -> None:
@@ -32,7 +47,7 @@ def close_and_clear_storage(window: Window) -> None:
     page.close()
 
 
-def test_a_booking_and_the_organisers_role_follow_the_person(
+def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
     make_world: MakeWorld,  # noqa: F811  (the fixture)
     tmp_path: Path,
 ) -> None:
@@ -43,16 +58,15 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
         add(ola, label)
     take(ola, "Ladder", "Ola")
     world.share(ola)
-    world.open(ada).by_id("own-name").fill("Ada")
-    ada.by_id("save-person").click()
-    ada.page.get_by_role("button", name="Take: Drill").click()
+    owner_link = keep_owner_link(ola)
+    arrive_and_take(world.open(ada), "Ada", "Drill")
     expect_holders(ola, "Yours, as Ola", "Ada", "Free")
     close_and_clear_storage(ola)
     ada.close()
 
     # A second device, while only the keeper is there.
     expect(world.open(tablet).by_id("known-person")).to_have_text(["Ada", "Ola"])
-    expect(tablet.page.get_by_role("heading", name="Who are you?")).to_be_focused()
+    expect(tablet.by_id("own-name")).to_be_focused()
     tablet.picture("who")
     assert [violations(tablet.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     pick(tablet, "Ada")
@@ -62,9 +76,9 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
 
     # After clearing storage.
     pick(world.open(ola), "Ola")
-    expect(ola.by_id("question-title")).to_have_text("Ola is an owner of this plan. Are you Ola?")
-    ola.picture("confirm")
-    ola.by_id("confirm").click()
+    expect_holders(ola, "Yours, as Ola", "Ada", "Free")
+    expect(ola.page.get_by_role("button", name="Remove: Saw")).to_be_hidden()
+    ola.page.goto(owner_link)  # Only the fragment changes.
     ola.page.get_by_role("button", name="Remove: Saw").click()
     ola.by_id("confirm").click()
     expect_holders(ola, "Yours, as Ola", "Ada")
@@ -90,9 +104,61 @@ def test_a_booking_and_the_organisers_role_follow_the_person(
     (file := tmp_path / "plan.json").write_text(tablet.save_file("save-file"), encoding="utf-8")
     tablet.choose("overview")
     tablet.open_file(file)
+    pick(tablet, "Ada")
     expect_holders(tablet, "Ola", "Yours, as Ada")
     add(tablet, "Rake")
     expect(tablet.page.get_by_role("button", name="Remove: Rake")).to_be_visible()
+
+
+def test_a_guest_who_taps_everything_leaves_the_right_names_on_the_right_slots(
+    make_world: MakeWorld,  # noqa: F811  (the fixture)
+) -> None:
+    world = make_world(app="booking", default_kind=True)
+    ola, ada, ben, mia, _ = world.phones
+    world.open(ola)
+    for label in "Cake", "Drinks", "Games", "Music":
+        add(ola, label)
+    take(ola, "Cake", "Ola")
+    ola.picture("owner-banner")
+    keep_owner_link(ola)
+    world.share(ola)
+    arrive_and_take(world.open(ada), "Ada", "Drinks")
+    arrive_and_take(world.open(ben), "Ben", "Games")
+    expect_holders(ola, "Yours, as Ola", "Ada", "Ben", "Free")
+
+    # Mia edits the address, and tries every name.
+    mia.open(f"?shared&owner{world.link}owner={'0' * 24}")
+    mia.page.set_viewport_size({"width": 390, "height": 844})
+    mia.wait_for("running")
+    mia.by_id("known-person").filter(has_text="Ben").click()
+    expect(mia.by_id("reject-person")).to_be_focused()
+    mia.picture("confirm")
+    mia.by_id("reject-person").click()
+    expect(mia.by_id("own-name")).to_be_focused()
+    buttons = mia.page.locator(".slots button")
+    for name in "Ada", "Ben", "Ola":
+        pick(mia, name)
+        expect(buttons).to_have_text(["Give back", "Take"])
+        mia.by_id("own-person").click()
+        expect(mia.by_id("other-person")).to_have_text(f"I am not {name}")
+        expect(mia.by_id("own-name")).to_have_count(0)
+        mia.by_id("other-person").click()
+    arrive_and_take(mia, "Mia", "Music")
+    expect(buttons).to_have_text(["Give back"])
+    expect(mia.by_id("owner-notice")).to_contain_text("you are a guest")
+    mia.choose("for-owners")
+    expect(mia.by_id("close-owner-link")).to_be_visible()
+    expect(mia.by_id("owner-link")).to_have_count(0)
+    for control in "close-owner-link", "invite", "invite-options":
+        mia.by_id(control).click()
+    expect(mia.by_id("new-link")).to_have_count(0)
+
+    people = {"Ola": ola, "Ada": ada, "Ben": ben, "Mia": mia}
+    for own, window in people.items():
+        expect_holders(window, *(f"Yours, as {name}" if name == own else name for name in people))
+    ola.page.get_by_role("button", name="Free it: Music").click()
+    ola.by_id("confirm").click()
+    expect_holders(ben, "Ola", "Ada", "Yours, as Ben", "Free")
 
 
 def test_only_owners_see_the_storage_choice_and_make_a_new_link(
@@ -106,9 +172,9 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     expect(ann.by_id("copy-link")).to_be_in_viewport(ratio=1)
     ann.by_id("invite-options").click()
     expect(ann.by_id("new-link")).to_be_in_viewport(ratio=1)
-    ann.by_id("for-owners").click()
+    ann.by_id("close-invite").click()
+    ann.choose("for-owners")
     link = ann.by_id("owner-link").input_value()
-    ann.by_id("owner-link").scroll_into_view_if_needed()
     ann.picture("owner-link")
     assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     ann.close()
@@ -132,5 +198,5 @@ def test_only_owners_see_the_storage_choice_and_make_a_new_link(
     guest.by_id("invite").click()
     expect(guest.by_id("invite-link")).to_be_visible()
     guest.picture("guest")
-    for name in "change-kind", "new-link", "for-owners":
+    for name in "change-kind", "new-link":
         expect(guest.by_id(name)).to_have_count(0)

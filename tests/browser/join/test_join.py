@@ -248,6 +248,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     python(ben, f"await room.close()\nroom = await {join}, key='{key}', bar=True)")
     python(ben, "room.observe(draw)\nawait room.do.clap()")
     person, before = python(ben, "room.me.id"), python(ben, "room.status.node_id")
+    secret = python(ann, "room.ownership.secret")
 
     python(ann, f"await room._tab.presenter.node.admin.change_members(remove=['{before}'])")
     expect(ben.locator("#status")).to_contain_text("This device was removed.")
@@ -263,7 +264,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     assert python(ben, "room.me.id") == person
 
     # It moves to a new link in the same way, also if the page names the old one again.
-    python(ben, "room.presence.identity._note(is_owner=True)")
+    python(ben, f"room.ownership.claim('{secret}')\nroom.presence.update()")
     for name in "invite", "invite-options", "new-link", "make-link":
         ben.get_by_test_id(name).click()
     expect(ben.get_by_test_id("link-is-new")).to_be_visible()

@@ -113,14 +113,13 @@ async def test_a_copy_keeps_its_timers_and_never_reuses_their_ids(
 
 
 @pytest.mark.parametrize("route", [file, set_aside, borrowed, daily_version])
-async def test_a_copy_keeps_the_names_and_the_owners(
+async def test_a_copy_keeps_the_names_and_has_a_new_owner_link(
     devices: Devices, ann: Browser, route: Callable[[Devices, Browser], Awaitable[Browser]]
 ) -> None:
-    await ann.session.node.admin.set_metadata({"person:b": b'["Ben",1,true]', "person:c": b"?"})
-    creator = ann.session.room.me.id
+    await ann.session.node.admin.set_metadata({"person:b": b'["Ben",1]', "person:c": b"?"})
     room = (await route(devices, ann)).session.room
     assert room.name_of("person:b") == "Ben"
-    assert room.presence.identity.directory.owners == {creator, "person:b"}
+    assert room.ownership.secret not in {"", devices.owner_secret}
 
 
 @pytest.mark.parametrize("route", [file, set_aside])

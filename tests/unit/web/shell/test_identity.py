@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from pathlib import Path
+from urllib.parse import quote
 
 import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import Refused
+from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
+from wraft.transport.common.unstable import parse_invitation
 from wraft.web._shell.model import identity
 from wraft.web._shell.model.identity import Profile, save_profile
+from wraft.web._shell.model.ownership import OWNER_DIGEST, Ownership
+from wraft.web._shell.page.urls import find_owner_secret
 
 
 def listed(browser: Browser) -> list[str]:
@@ -34,11 +39,24 @@ async def add(devices: Devices, *, creates: bool = False, as_owner: bool = False
     return browser
 
 
-async def pick(browser: Browser, name: str) -> None:
+async def tap(browser: Browser, name: str) -> None:
     await browser.shows("known-person", name)
     (button,) = (one for one in browser.page.all("known-person") if one.children == [name])
     browser.page.fire(button, "click")
     await asyncio.sleep(0)
+
+
+async def confirm(browser: Browser) -> None:
+    await browser.shows("confirm-person", "I am")
+    await browser.until(
+        lambda: not browser.page.all("confirm-person")[0].attributes.get("disabled")
+    )
+    await browser.click("confirm-person")
+
+
+async def pick(browser: Browser, name: str) -> None:
+    await tap(browser, name)
+    await confirm(browser)
 
 
 async def sender(browser: Browser) -> str:
@@ -69,7 +87,7 @@ async def ben(devices: Devices, ann: Browser) -> Browser:
     """A guest."""
     ben = await add(devices)
     await ben.until(lambda: ben.page.is_shown("known-person"))
-    ben.page.submit(name="Ben", colour="2")
+    ben.page.submit(name="Ben")
     await ann.until(lambda: listed(ann) == ["Ann", "Ben"])
     return ben
 
@@ -96,9 +114,9 @@ async def test_a_second_device_sends_as_the_person_whose_name_it_picks(
     ann.app.member.send_message(b"hello", person.id)
     await ann.until(lambda: received == [ann.app.member.me.id] * 2)
 
-    await choose_name(phone, "Benny")
-    await ben.until(lambda: ben.app.member.me.name == "Benny")
-    await devices.close(phone)
+    await choose_name(ben, "Benny")
+    await phone.until(lambda: phone.app.member.me.name == "Benny")
+    await devices.close(ben)
     assert ann.app.member.name_of(person.id) == "Benny"
 
 
@@ -107,59 +125,84 @@ async def test_typing_a_known_name_asks_whether_it_is_the_same_person(
 ) -> None:
     phone = await add(devices)
     await phone.shows("known-person", "Ben")
-    phone.page.submit(name="ben ", colour="1")
-    await phone.shows("question-title", "Are you the Ben who was here before?")
-    await phone.click("confirm")
+    assert [one.attributes["name"] for one in phone.page.tags("input")] == ["name"]
+    phone.page.submit(name="ben ")
+    await confirm(phone)
     await phone.until(lambda: phone.app.member.me.id == ben.app.member.me.id)
 
 
-async def test_an_owners_name_needs_a_confirmation_and_a_wrong_pick_can_be_undone(
+async def test_a_double_tap_on_a_name_confirms_nothing(devices: Devices, ben: Browser) -> None:
+    mia = await add(devices)
+    await tap(mia, "Ben")
+    await asyncio.sleep(0.3)
+    mia.page.flush()
+    assert mia.page.all("confirm-person")[0].attributes["disabled"]
+    await mia.click("reject-person")
+    assert await is_asked(mia)
+    assert not mia.app.member.me.has_name
+
+
+async def test_a_wrong_pick_is_undone_without_changing_that_person(
     devices: Devices, ann: Browser
 ) -> None:
-    other = await add(devices)
-    room = other.app.member
-    await pick(other, "Ann")
-    await other.shows("question-title", "Ann is an owner")
-    await other.click("cancel")
-    assert await sender(other) == f"{room.me.id} False"
-    await pick(other, "Ann")
-    await other.click("confirm")
-    await other.until(lambda: room.is_owner)
-    assert await sender(other) == await sender(ann) == f"{ann.app.member.me.id} True"
-
-    await other.click("own-person", "other-person")
-    await other.until(lambda: other.page.is_shown("known-person"))
-    assert room.me.id != ann.app.member.me.id
-    assert await sender(other) == f"{room.me.id} False"
+    mia = await add(devices)
+    before = await sender(mia)
+    await pick(mia, "Ann")
+    assert await sender(mia) == f"{ann.app.member.me.id} False"
+    await mia.click("own-person")
+    assert not await is_asked(mia), "there is no field in which to rename Ann"
+    await mia.click("other-person")
+    assert await is_asked(mia)
+    mia.page.submit(name="Mia")
+    await ann.until(lambda: listed(ann) == ["Ann", "Mia"])
+    assert await sender(mia) == before
 
 
-async def test_an_organiser_without_a_name_gets_her_role_back_on_a_new_device(
-    devices: Devices,
-) -> None:
-    ann, ben = await add(devices, creates=True), await add(devices)
-    await choose_name(ben, "Ben")
-    await ann.click("own-person")
-    await ann.until(lambda: ann.page.text("known-person") == "Ben")
-    phone = await add(devices)
-    await pick(phone, "I created this document")
-    await phone.click("confirm")
-    await phone.until(lambda: phone.app.member.is_owner)
-    await devices.reload(phone)
-    assert await sender(phone) == f"{ann.app.member.me.id} True"
-    assert not phone.app.member.me.has_name
-    await choose_name(phone, "Ann")
-    await ann.until(lambda: ann.app.member.me.name == "Ann")
-    assert listed(ann) == ["Ann", "Ben"]
+async def test_a_person_with_a_name_cannot_take_that_of_another(ann: Browser, ben: Browser) -> None:
+    before = ben.app.member.me
+    await ben.click("own-person")
+    ben.page.submit(name="Ann", colour="1")
+    await confirm(ben)
+    await ben.click("own-person", "other-person")
+    await ben.page.finish()
+    assert (ben.app.member.me, listed(ben)) == (before, ["Ann", "Ben"])
 
 
-async def test_the_owner_link_makes_a_person_an_owner_on_all_devices(
+async def test_owner_rights_stay_on_the_device_that_opened_the_owner_link(
     devices: Devices, ben: Browser
 ) -> None:
     laptop = await add(devices, as_owner=True)
     await pick(laptop, "Ben")
-    await laptop.shows("question-title", "Ben would become an owner")
-    await laptop.click("confirm")
-    await ben.until(lambda: ben.app.member.is_owner)
+    person = ben.app.member.me.id
+    assert [await sender(laptop), await sender(ben)] == [f"{person} True", f"{person} False"]
+    assert devices.owner_secret not in str([ben.area.items, ben.session.node.admin.metadata])
+
+
+@pytest.mark.parametrize("secret", ["", "0" * 24])
+async def test_a_wrong_owner_link_neither_grants_nor_revokes_anything(
+    devices: Devices, ann: Browser, ben: Browser, secret: str
+) -> None:
+    for one in ann, ben:
+        Ownership(one.store).claim(secret)
+        await devices.reload(one)
+    await ben.shows("owner-notice", "you are a guest")
+    assert "guest" not in ann.page.text("owner-notice")
+    assert [(await sender(one)).split()[1] for one in (ann, ben)] == ["True", "False"]
+
+
+async def test_an_app_that_uses_owners_shows_the_creator_the_owner_link_once(
+    devices: Devices, ann: Browser
+) -> None:
+    await sender(ann)
+    assert not ann.session.screen().banners
+    assert ann.app.member.is_owner
+    await ann.click("keep-owner-link")
+    link = ann.page.all("owner-link")[0].attributes["value"]
+    assert parse_invitation(str(link)) == devices.key
+    assert find_owner_secret(quote(f"({link}).")) == devices.owner_secret
+    await devices.reload(ann)
+    assert ann.app.member.is_owner
+    assert not ann.session.screen().banners
 
 
 async def test_a_pending_change_keeps_its_sender(
@@ -180,7 +223,7 @@ async def test_a_pending_change_keeps_its_sender(
 async def test_nobody_is_asked_without_a_reason(devices: Devices) -> None:
     ann, early = await add(devices, creates=True), await add(devices)
     assert not await is_asked(early), "nobody is known"
-    assert list(ann.session.node.admin.metadata) == [ann.app.member.me.id], "only the creator"
+    assert list(ann.session.node.admin.metadata) == [OWNER_DIGEST]
     assert ann.app.member.name_of(early.app.member.me.id) == early.app.member.me.name
     await choose_name(ann, "Ann")
     assert not await is_asked(early), "it was here first"
@@ -218,9 +261,11 @@ async def test_a_pick_in_one_list_changes_no_other(devices: Devices, ann: Browse
     await other.until(lambda: other.page.screen == "running")
     assert await is_asked(other)
     await pick(other, "Ann")
-    await other.click("confirm")
-    await other.until(lambda: other.app.member.is_owner)
     await devices.open(other, own_key)
+    assert await sender(other) == before
+    assert not other.app.member.me.has_name
+    other.key, other.network = new_key(Durability.DISK), MemoryNetwork()
+    await devices.reload(other, bootstrap=True)
     assert await sender(other) == before
 
 
@@ -246,16 +291,15 @@ async def test_people_and_owners_stay_the_same_under_a_new_link(devices: Devices
 async def test_damaged_entries_are_ignored_and_their_number_is_limited(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(identity, "MAX_LISTED", 3)
+    monkeypatch.setattr(identity, "MAX_LISTED", 2)
     await add(devices, creates=True)
     ann = await add(devices)
-    (creator,) = listed(ann)
-    entries = {"person:a": b"[", "person:b": '["\u202e",99,false]'.encode()}
+    entries = {"person:a": b"[", "person:b": '["\u202e",99]'.encode()}
     await ann.session.node.admin.set_metadata(entries)
     await ann.click("own-person")
     ann.page.submit(name="Ann", colour="1")
     await ann.page.finish()
-    assert (listed(ann), ann.app.member.me.name) == (["?", creator], "Ann")
+    assert (listed(ann), ann.app.member.me.name) == (["?"], "Ann")
 
 
 @pytest.mark.slow
@@ -279,12 +323,16 @@ async def test_a_keeper_passes_on_names_without_learning_them_and_guests_cannot_
         guest = await add(devices)
         await guest.shows("known-person", "Annabella Two")
         await guest.click("cancel-person", "invite")
-        controls = "change-kind", "new-link", "owner-link"
+        controls = "change-kind", "new-link"
         assert guest.page.is_shown("invite-link")
         assert not any(map(guest.page.is_shown, controls))
         await guest.click("close-invite", "own-person")
         await pick(guest, "Annabella Two")
-        await guest.click("confirm", "invite")
+        await guest.click("invite")
+        assert not any(map(guest.page.is_shown, controls))
+        Ownership(guest.store).claim(devices.owner_secret)
+        await devices.reload(guest)
+        await guest.click("invite")
         await guest.until(lambda: all(map(guest.page.is_shown, controls)))
         await devices.close(guest)
         traffic = b"".join(keeper.traffic)

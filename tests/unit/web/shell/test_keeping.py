@@ -214,7 +214,7 @@ async def test_the_first_invitation_asks_whether_the_link_should_always_work(
     ann = await devices.add(bootstrap=True)
     await ann.app.member.propose(Add(7))
     await ann.click("invite")
-    assert not any(map(ann.page.is_shown, ("invite-link", "code", "owner-link")))
+    assert not any(map(ann.page.is_shown, ("invite-link", "code")))
     assert ann.page.is_shown("member-link"), "the demo needs no answer"
     await ann.click("choose-kept")
     await devices.restarts(ann)

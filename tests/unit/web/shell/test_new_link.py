@@ -357,7 +357,7 @@ async def test_changing_the_kind_asks_first_even_if_the_partner_has_long_been_aw
 
 @pytest.mark.parametrize(
     "key, value",
-    [("person:x", b"%s"), ("person:x", b'["%s",0,false]'), (EARLIER, b"0" * 64 + b":%s")],
+    [("person:x", b"%s"), ("person:x", b'["%s",0]'), (EARLIER, b"0" * 64 + b":%s")],
     ids=["junk", "name", "initiator"],
 )
 async def test_a_member_that_fills_the_metadata_cannot_spoil_the_new_link(

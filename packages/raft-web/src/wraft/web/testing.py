@@ -60,8 +60,6 @@ class Visit(Generic[T]):
         self.replica = Replica(app.make_state(), seed=seed)
         self.windows: list[Window[T]] = []
         """The open windows."""
-        self.owners: set[str] = set()
-        """The ids of the owners."""
         self.names: dict[str, str] = {}
         """The name of everybody who has opened the page, by id."""
 
@@ -73,14 +71,12 @@ class Visit(Generic[T]):
     def open(self, name: str, *, has_name: bool = True, as_owner: bool = False) -> Window[T]:
         """Open the page as a person with this name, which is also their id.
 
-        The first person is an owner. Opening the same name again simulates a second device.
+        The first window is an owner. Opening the same name again simulates a second device.
 
         :param has_name: if False, the person is "Quiet Otter" until `Room.ask_name` is called
         :param as_owner: use the owner link
         """
-        if as_owner or not self.owners:
-            self.owners.add(name)
-        window = Window(self, name, has_name=has_name)
+        window = Window(self, name, has_name=has_name, is_owner=as_owner or not self.names)
         self.names.setdefault(name, window.room.me.name)
         self.windows.append(window)
         if self.app.start is not None:
@@ -101,9 +97,9 @@ class Window(Generic[T]):
     matches and it is enabled. Exceptions from handlers and commands propagate, except `Refused`.
     """
 
-    def __init__(self, visit: Visit[T], name: str, *, has_name: bool) -> None:
+    def __init__(self, visit: Visit[T], name: str, *, has_name: bool, is_owner: bool) -> None:
         self._visit = visit
-        self._room = _Room(visit, self, name, has_name=has_name)
+        self._room = _Room(visit, self, name, has_name=has_name, is_owner=is_owner)
         self._typed: dict[str, object] = {}  # input that no handler has received yet, by label
         self.refusals: list[str] = []
         """The error messages for this person's refused commands and invalid fields."""
@@ -406,7 +402,7 @@ class _Room:
     changes: tuple[_Change, ...] = ()
 
     def __init__(
-        self, visit: Visit[Any], window: Window[Any], name: str, *, has_name: bool
+        self, visit: Visit[Any], window: Window[Any], name: str, *, has_name: bool, is_owner: bool
     ) -> None:
         self._visit = visit
         self._window = window
@@ -416,10 +412,7 @@ class _Room:
         self.me = Person(name, name if has_name else "Quiet Otter", "#2a74c8", "", has_name)
         self.do = Commands(type(visit.state), self.propose)
         self.route = "/"
-
-    @property
-    def is_owner(self) -> bool:
-        return self.me.id in self._visit.owners
+        self.is_owner = is_owner
 
     def _others(self) -> list[_Room]:
         rooms = (window._room for window in self._visit.windows)  # noqa: SLF001  (of this module)

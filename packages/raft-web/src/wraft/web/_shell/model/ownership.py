@@ -64,7 +64,9 @@ class Ownership:
 
     def dismiss_notice(self) -> None:
         """End `should_keep_link` and `has_wrong_link`."""
-        self._note(should_keep_link=False, claim=None)
+        self._note(should_keep_link=False)
+        if self.has_wrong_link:
+            self._note(claim=None)
 
     async def create(self) -> None:
         """Become the owner of a new cluster. Idempotent."""
