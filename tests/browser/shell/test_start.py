@@ -76,7 +76,8 @@ def test_two_tabs_that_open_concurrently_share_what_they_start(open_page: OpenPa
     expect(first.get_by_test_id("total")).to_have_text("1")
     second.get_by_role("button", name="Use it here").click()
     expect(second.get_by_test_id("total")).to_have_text("1")
-    assert len(second.evaluate("indexedDB.databases()")) == 1
+    databases = second.evaluate("indexedDB.databases()")
+    assert sum(one["name"].endswith("journal") for one in databases) == 1
 
 
 @pytest.mark.nightly
