@@ -246,11 +246,8 @@ async def test_a_device_that_has_lost_its_own_closure_can_continue(devices: Devi
         make_link(ann)
         await ann.until(devices.tasks[ann].done)
     await bob.shows("old-link", "Ask for the new link.")
-    flushed = next(
-        disk
-        for disk in disks
-        if any(name.endswith(BACKUP) and data for name, (_, data) in disk.databases.items())
-    )
+    (backup,) = (name for name in disks[0].databases if name.endswith(BACKUP))
+    flushed = next(one for one in disks if one.databases[backup] != disks[0].databases[backup])
     await kill(devices, ann, flushed)
     await devices.reload(ann)
     await ann.until(lambda: bool(ann.app.member.status.recovery.log_summaries))
