@@ -58,6 +58,8 @@ class Facts(NamedTuple):
     link_error: RaftError | None = None
     awaits_keepers: bool = False  # They have yet to close the old link.
     is_owner: bool = False
+    should_keep_owner_link: bool = False
+    has_wrong_owner_link: bool = False
     is_changing_kind: bool = False
     has_left_behind: bool = False  # pending changes under another link
     has_old_version: bool = False  # of that link's journal, on which those changes may build
@@ -112,7 +114,12 @@ def decide(facts: Facts) -> Screen:
             is_slow=facts.is_slow,
             is_closed=bool(facts.replacement),
         )
-    banners = [*_obstacles(facts, saving), *_delays(facts), *_reminders(facts)]
+    banners = [
+        *_obstacles(facts, saving),
+        *_delays(facts),
+        *_reminders(facts),
+        *_owner_notices(facts),
+    ]
     if not facts.has_app:
         opening = _opening(facts)
         return Screen(saving, banners, opening, opening.message)
@@ -170,15 +177,7 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
         buttons = {} if facts.replacement == "closed" else {"open-new-link": "Open the new link"}
         more = _without_new_link(facts)
         yield Banner("old-link", text, buttons, error=f"{text} {more}".strip(), more=more)
-    if status.recovery.removed_by_recovery or status.stopped_by(Diverged):
-        text = _RESTORED.format(noun=noun) if status.recovery.removed_by_recovery else _DIVERGED
-        yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=saving.text)
-    elif status.stopped_by(Removed):
-        yield Banner("removed", _REMOVED, {"rejoin": "Join again"}, "halted", error=saving.text)
-    elif facts.has_newer_copy and not (status.error or facts.replacement):
-        text = _RESTORED.format(noun=noun)
-        error = f"The server has another version of this {noun}."
-        yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=error)
+    yield from _left_out(facts, saving)
     if error := stopped_notice(status):
         yield Banner("problem", _STOPPED, kind="halted", error=f"{_STOPPED} {error}", more=error)
     elif error := _outdated_notice(facts):
@@ -199,6 +198,20 @@ def _obstacles(facts: Facts, saving: Saving) -> Iterator[Banner]:
             text, buttons = _SPLIT_KEPT, {}
         error = f"There are two versions of this {noun}."
         yield Banner("split", text.format(noun=noun), buttons, error=error)
+
+
+def _left_out(facts: Facts, saving: Saving) -> Iterator[Banner]:
+    """Yield the offer to rejoin, if the others continue without this device."""
+    status, noun = facts.status, facts.noun
+    if status.recovery.removed_by_recovery or status.stopped_by(Diverged):
+        text = _RESTORED.format(noun=noun) if status.recovery.removed_by_recovery else _DIVERGED
+        yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=saving.text)
+    elif status.stopped_by(Removed):
+        yield Banner("removed", _REMOVED, {"rejoin": "Join again"}, "halted", error=saving.text)
+    elif facts.has_newer_copy and not (status.error or facts.replacement):
+        text = _RESTORED.format(noun=noun)
+        error = f"The server has another version of this {noun}."
+        yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=error)
 
 
 def _delays(facts: Facts) -> Iterator[Banner]:
@@ -279,6 +292,18 @@ def _reminders(facts: Facts) -> Iterator[Banner]:
         yield Banner("undone-change", _UNDONE)
     if text := storage_warning(facts.estimate, local_space=facts.local_space):
         yield Banner("storage-warning", text)
+
+
+def _owner_notices(facts: Facts) -> Iterator[Banner]:
+    if facts.status.error or facts.replacement:
+        return
+    dismiss = {"dismiss-owner-notice": "Dismiss"}
+    if facts.has_wrong_owner_link:
+        text = "This owner link is incomplete or wrong, so you are a guest here."
+        yield Banner("owner-notice", text, dismiss)
+    elif facts.should_keep_owner_link:
+        text = f"Keep your owner link, to manage this {facts.noun} from another device."
+        yield Banner("owner-notice", text, {"keep-owner-link": "Show it…", **dismiss}, "calm")
 
 
 def set_aside_banner(reason: str, noun: str, *, more: int, can_add: bool) -> Banner:
