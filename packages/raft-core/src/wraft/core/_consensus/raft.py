@@ -229,6 +229,8 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
 def _may_depose(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     if isinstance(message, RequestVote) and not message.transfer:
         return False
+    if isinstance(message, TimeoutNow):  # A leader sends it only to a follower in its own term.
+        return False
     return sender == raft.leader or sender in raft.configuration.members
 
 
