@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from typing import TYPE_CHECKING, TypeVar
 
 from tests.product.oracle import (
@@ -322,11 +322,12 @@ class Person:
         self._replaced = key
         await self.press("make-link")
 
-    async def read_owner_secret(self) -> str:
+    async def read_owner_secret(self) -> None:
         await self.choose("for-owners")
-        link: str = (await self.look()).all("owner-link")[0].attributes["value"]
+        for field in (await self.look()).all("owner-link"):
+            key, _, secret = field.attributes["value"].partition("#")[2].partition("/owner=")
+            self._story.owner_secrets[key] = secret
         await self.press("close-owner-link")
-        return link.partition("/owner=")[2]
 
     async def do_keep(self, _: int) -> None:
         """Follow the advice to keep the owner link."""
@@ -334,11 +335,15 @@ class Person:
         await self.press("keep-owner-link", "close-owner-link")
 
     async def do_own(self, _: int) -> None:
-        """Open the owner link."""
+        """Open the owner link. After a new link, that takes an owner who can send it."""
+        key, known = self.key or self._story.keys[-1], self._story.owner_secrets
+        for person in self._story.people.values():
+            if key not in known and person.may_own and person.key_shown() == key:
+                with suppress(Unavailable):
+                    await person.read_owner_secret()
         await self.do_close(0)
         self.may_own = True
-        key = self.key or self._story.keys[-1]
-        await self.device.open(f"?shared#{key}/owner={self._story.owner_secret}")
+        await self.device.open(f"?shared#{key}/owner={known.get(key, _WRONG_SECRET)}")
 
     async def do_follow(self, _: int) -> None:
         await self.visit(self._story.keys[-1])

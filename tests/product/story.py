@@ -76,7 +76,8 @@ class Story:
         self.oracle = Oracle()
         self.keys: list[str] = []
         """The keys of the list's links, oldest first."""
-        self.owner_secret = ""
+        self.owner_secrets: dict[str, str] = {}
+        """The secrets of the owner links that somebody has read, by key."""
         self.reached: set[str] = set()
         self.log: list[str] = []
         self.is_forked = False
@@ -85,7 +86,7 @@ class Story:
         """The links whose successor's key was wiped before any page had shown it."""
         self._plan = plan
         self._keeper = keeper
-        self._people = {name: Person(name, self) for name in PEOPLE}
+        self.people = {name: Person(name, self) for name in PEOPLE}
         self._viewers: list[tuple[Device, str]] = []
         self._numbers = count(1)
         self._time = self._last_fault = 0.0
@@ -102,13 +103,13 @@ class Story:
     async def run(self) -> None:
         """:raises BrokenPromise: the product has a bug"""
         await self.world.server.start()
-        creator = self._people["A"]
+        creator = self.people["A"]
         creator.may_own = True
         await creator.device.open("" if self._plan.kind == "default" else f"#new-{self._plan.kind}")
         await self._expect(creator.device, lambda page: bool(page.find("saving")), "no dead end")
         await creator.look()
         if any(".own" in step for step in self._plan.steps):
-            self.owner_secret = await creator.read_owner_secret()
+            await creator.read_owner_secret()
         for step in self._plan.steps:
             self.note(step)
             await self._perform(*_STEP.findall(step)[0])
@@ -118,20 +119,20 @@ class Story:
         await self._drive_bot("stop")
         for disk in self._bot_disks.values():
             self.oracle.on_disk_abandoned(repr(vars(disk["storage"])))
-        for person in self._people.values():
+        for person in self.people.values():
             await person.connect("online")
             await person.do_free(0)
             await person.do_thaw(0)
         final = await self._take_turns() if self._takes_turns else None
         if final is None:
-            for person in self._people.values():
+            for person in self.people.values():
                 await person.do_open(0)
             if not self._shipped.isdisjoint(_CARELESS_SITES.values()):
                 await self._reload_all()
             if self._is_destroyed(await self._converge()):
                 await self._check_destroyed()
                 return
-            for person in self._people.values():
+            for person in self.people.values():
                 await person.do_add(0)
             final = await self._converge()
         self._note_disasters()
@@ -153,10 +154,10 @@ class Story:
         elif who == "bot":
             await self._drive_bot(action, int(number or 0))
         elif action in get_args(Connectivity):
-            await self._people[who].connect(action)
+            await self.people[who].connect(action)
         else:
             with suppress(Unavailable):
-                await getattr(self._people[who], f"do_{action}")(int(number or 0))
+                await getattr(self.people[who], f"do_{action}")(int(number or 0))
                 self.reached.add(f"step {action}")
         await self.wait(0.01 * 3 ** int(number or 0) if hurry else _PAUSE)
 
@@ -257,7 +258,7 @@ class Story:
         key = self.keys[-1]
         if not isinstance(self.world, DishonestWorld) or kind_of(key) is Kind.DEVICES:
             return
-        for person in self._people.values():
+        for person in self.people.values():
             await person.do_close(0)
         self.on_disaster()
         self._has_server_lied = True
@@ -280,7 +281,7 @@ class Story:
         """Let time pass. Afterwards everybody looks at their page."""
         await self.world.wait(seconds)
         self._time += seconds
-        for name, person in self._people.items():
+        for name, person in self.people.items():
             if (seen := _summary(page := await person.look())) != self._seen.get(name, ""):
                 self._seen[name] = seen
                 self.note(f"    {name} at {(person.key_shown() or person.key)[:4]}: {seen}")
@@ -312,7 +313,7 @@ class Story:
         """The keeper has lost data, or somebody has started over without the others."""
         self.is_forked = True
         self.oracle.void_server_claims()
-        for person in self._people.values():
+        for person in self.people.values():
             person.is_misinformed = True
 
     def must_be_on_server(self, person: Person, page: Element) -> bool:
@@ -324,7 +325,7 @@ class Story:
         """Whether the pages have had time to notice everything that has gone wrong."""
         return self._time > self._last_fault + _DETECTION_TIME and all(
             one.is_present and one.connectivity == "online" and not one.is_full
-            for one in self._people.values()
+            for one in self.people.values()
         )
 
     async def add_viewer(self, address: str, key: str) -> None:
@@ -355,7 +356,7 @@ class Story:
 
     async def check_on_server(self, facts: set[str], key: str) -> None:
         """Check that a newcomer gets these facts while nobody else is online."""
-        for person in self._people.values():
+        for person in self.people.values():
             await person.do_crash(0)
         await self._operate("start")
         await self._drive_bot("kill")
@@ -377,7 +378,7 @@ class Story:
             self.reached.add("claim: on a server after a disaster")
 
     async def check_survives_without(self, person: Person) -> None:
-        other = next(one for one in self._people.values() if one is not person)
+        other = next(one for one in self.people.values() if one is not person)
         await person.do_crash(0)
         text = await other.do_add(0)
         promise = "the page tells the truth"
@@ -433,7 +434,7 @@ class Story:
     async def _check_destroyed(self) -> None:
         """Nobody has the newest link's list. People must still be able to read what they had."""
         readable = ""
-        for person in self._people.values():
+        for person in self.people.values():
             if button := (page := await person.look()).find("save-borrowed"):
                 await self.check_file(await person.device.download(button) or "", page, person)
             for key in self.keys:
@@ -464,14 +465,14 @@ class Story:
 
     async def _reload_all(self) -> None:
         """Load the corrected site, because nothing makes a careless page update automatically."""
-        for person in self._people.values():
+        for person in self.people.values():
             await person.do_reload(0)
         for device, _ in self._viewers:
             await device.reload()
 
     async def _converge(self) -> Element:
         """Return the list once everybody has it, saved and with no banner left, or nobody has."""
-        people = list(self._people.values())
+        people = list(self.people.values())
         pages: list[Element] = []
         for number in range(1, _ROUNDS):
             await self.wait(_PAUSE)
@@ -495,7 +496,7 @@ class Story:
 
         Returns None if the list needs them together: it is on devices only, or nobody has it.
         """
-        people, pages = list(self._people.values()), list[Element]()
+        people, pages = list(self.people.values()), list[Element]()
         for person in people:
             await person.do_close(0)
         for device, _ in self._viewers:
@@ -551,7 +552,7 @@ class Story:
 
     async def _decide(self, *, is_patient: bool) -> None:
         """Let one person make a decision that the group must agree on."""
-        people = list(self._people.values())
+        people = list(self.people.values())
         pages = [await person.look() for person in people]
         if any(page.find("split") for page in pages):
             rank = [
@@ -573,7 +574,7 @@ class Story:
 
     async def _switch_to(self, chosen: Person) -> None:
         """Switch the others to this person's version, one at a time, as the dialog says."""
-        others = [one for one in self._people.values() if one is not chosen]
+        others = [one for one in self.people.values() if one is not chosen]
         for person in others:
             await person.do_close(0)
         for person in others:

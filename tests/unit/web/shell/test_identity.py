@@ -158,6 +158,15 @@ async def test_a_wrong_pick_is_undone_without_changing_that_person(
     assert await sender(mia) == before
 
 
+async def test_a_device_that_returns_to_its_earlier_person_can_rename_them(
+    ann: Browser, ben: Browser
+) -> None:
+    await ben.click("own-person", "other-person")
+    await pick(ben, "Ben")
+    await choose_name(ben, "Benny")
+    await ann.until(lambda: listed(ann) == ["Ann", "Benny"])
+
+
 async def test_a_person_with_a_name_cannot_take_that_of_another(ann: Browser, ben: Browser) -> None:
     before = ben.app.member.me
     await ben.click("own-person")
@@ -269,13 +278,14 @@ async def test_a_pick_in_one_list_changes_no_other(devices: Devices, ann: Browse
     assert await sender(other) == before
 
 
-async def test_people_and_owners_stay_the_same_under_a_new_link(devices: Devices) -> None:
+async def test_a_new_link_keeps_the_people_and_revokes_the_other_owners(devices: Devices) -> None:
     ann = await add(devices, creates=True)
     ben = await add(devices)
     await choose_name(ben, "Ben")
     unnamed = await devices.add(as_owner=True)  # Its app never asks who it is.
     before = [await sender(one) for one in (ann, unnamed, ben)]
     assert [one.split()[1] for one in before] == ["True", "True", "False"]
+    secret = ann.session.room.ownership.secret
     await ann.click("invite", "new-link", "make-link")
     await devices.restarts(ann)
     devices.key, devices.network = ann.key, ann.network
@@ -285,7 +295,9 @@ async def test_people_and_owners_stay_the_same_under_a_new_link(devices: Devices
         await devices.open(one, ann.key)
         await one.until(lambda one=one: one.page.screen == "running")  # type: ignore[misc]
     assert not await is_asked(ben)
-    assert [await sender(one) for one in (ann, unnamed, ben, phone)] == [*before, before[-1]]
+    after = [before[0], before[1].replace("True", "False"), before[2], before[2]]
+    assert [await sender(one) for one in (ann, unnamed, ben, phone)] == after
+    assert ann.session.room.ownership.secret != secret
 
 
 async def test_damaged_entries_are_ignored_and_their_number_is_limited(

@@ -142,6 +142,7 @@ async def test_a_proof_is_passed_on_by_a_device_that_never_had_the_old_key(
     make_link(ann)
     await devices.restarts(ann)
     devices.key, devices.network = ann.key, ann.network
+    devices.owner_secret = ann.session.room.ownership.secret
     cat = await devices.add(as_owner=True)
     await cat.click("invite", "new-link", "make-link")
     await devices.restarts(cat)

@@ -173,6 +173,7 @@ class _Notes(msgspec.Struct):
     """What this browser stores about its user in one cluster."""
 
     person: str = ""  # It stays when the browser's profile becomes that of another person.
+    left: tuple[str, ...] = ()  # the earlier values of `person`
     continues_as: Profile | None = None  # a listed person, instead of `person`
     has_arrived: bool = False  # "Who are you?" was answered, or was unnecessary.
     renamed: Profile | None = None  # newer than the cluster's entry for `person`
@@ -227,6 +228,8 @@ class Identity:
 
     def continue_as(self, profile: Profile) -> None:
         """Act as a listed person in this cluster, until `leave`."""
+        if profile.id in self._notes.left:
+            self._note(person=profile.id)
         self._note(continues_as=None if profile.id == self._notes.person else profile)
 
     def leave(self) -> None:
@@ -235,7 +238,8 @@ class Identity:
             self._note(continues_as=None)
         else:
             self._set_own(new_profile())
-            self._note(person=self._own.id, renamed=None)
+            left = (*self._notes.left, self._notes.person)
+            self._note(person=self._own.id, left=left, renamed=None)
 
     def inherit(self, earlier: Iterable[ClusterStore]) -> None:
         """On arrival, be the same person as under the latest of these earlier links."""

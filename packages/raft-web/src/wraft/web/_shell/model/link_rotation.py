@@ -37,6 +37,7 @@ from wraft.core.unstable import CLOSED
 from wraft.transport.common import Kind, new_key
 from wraft.transport.common.unstable import key_bytes, kind_of
 from wraft.web._shell.model.lost_majority import is_majority_lost, members_of, needs_new_cluster
+from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.storage.cluster_store import LINK_NOTES, ClusterStore, PendingChangeStore
 from wraft.web._shell.storage.people import people_in
 
@@ -314,7 +315,6 @@ class LinkRotation:
             self.note_predecessors(metadata)
             related = self._related()
             self._identity.inherit(related)
-            self._identity.ownership.inherit(related, metadata)
             self.left_behind = [one for one in related if self._has_changes(one)]
             self._start("adopt", lambda: self._adopt_all(related))
 
@@ -379,7 +379,11 @@ class LinkRotation:
         metadata = {person: json.encode(one) for person, one in people} | {EARLIER: proofs}
         await self._store.flush()
         await new.recover()
-        metadata |= self._identity.ownership.pass_on(new)
+        await Ownership(new).create()
+        stored = Ownership(new)
+        if not stored.is_owner:
+            raise StorageFull("this browser has no space")
+        metadata |= stored.unpublished()
         await node.admin.prepare_successor(
             new.open(node.node_id), cluster=new.name, metadata=metadata
         )

@@ -2,13 +2,14 @@
 
 The device that creates a cluster generates a secret, and publishes only its digest in the metadata.
 The owner link carries the secret to other devices, so the rights never follow a person or a name.
+A new link has a new secret, which revokes the rights of every other device.
 Each page checks only itself: a modified one can still claim to be an owner.
 """
 
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from hashlib import sha256
 from typing import Final
 
@@ -81,32 +82,14 @@ class Ownership:
     def update(self, metadata: Mapping[str, bytes]) -> None:
         """Follow the cluster's metadata."""
         self._digest = metadata.get(OWNER_DIGEST)
-        self._accept(self._notes)
-
-    def inherit(self, earlier: Iterable[ClusterStore], metadata: Mapping[str, bytes]) -> None:
-        """Stay an owner if this device was one under any of these earlier links."""
-        self.update(metadata)
-        for store in earlier:
-            self._accept(store.load(OWNERSHIP, _Notes))
-
-    def pass_on(self, new: ClusterStore) -> dict[str, bytes]:
-        """Own the new link that this device is making, and return the metadata for it."""
-        if not self.is_owner:
-            # It has lost the secret since it began. The size is limited, as any member can set it.
-            return {OWNER_DIGEST: self._digest[: sha256().digest_size]} if self._digest else {}
-        # Without space, `inherit` finds the secret under this link.
-        new.save(OWNERSHIP, _Notes(self.secret, should_keep_link=True))
-        return {OWNER_DIGEST: _digest_of(self.secret)}
+        for secret in self._notes.secret, self._notes.claim:
+            if secret and _digest_of(secret) == self._digest:
+                self._note(secret=secret, claim=None)
 
     def unpublished(self) -> dict[str, bytes]:
         """Return the metadata that the cluster lacks about its owners."""
         is_missing = self.is_owner and self._digest is None
         return {OWNER_DIGEST: _digest_of(self.secret)} if is_missing else {}
-
-    def _accept(self, notes: _Notes) -> None:
-        for secret in notes.secret, notes.claim:
-            if secret and _digest_of(secret) == self._digest:
-                self._note(secret=secret, claim=None)
 
     def _note(self, **changes: object) -> None:
         """If the browser has no space, the notes last until the page is closed."""

@@ -123,7 +123,7 @@ class Overview:
         if bookmark is None:
             text = h.span("Never opened here", h.small("Its link opens it"))
             return h.li(text, delete, key=cluster.name)
-        when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "unused"
+        when = f"last used {self._document.time_text(bookmark.used)}" if bookmark.used else "new"
         when = when if bookmark.is_chosen else f"from a link that you opened, {when}"
         when = "old link" if cluster in self._old_links else when
         note = f"{when[0].upper()}{when[1:]}{_STORED[durability_of(bookmark.key)]}"
