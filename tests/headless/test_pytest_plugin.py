@@ -35,18 +35,22 @@ async def no_new_tasks(anyio_backend):
 """
 TESTS = """
 import sys
+import msgspec
+
+class Counter(msgspec.Struct):
+    def apply(self, command: int) -> None: ...
 
 def test_only_the_plugin_is_loaded_without_the_fixture():
     loaded = {name for name in sys.modules if name.startswith(("wraft.", "aiortc"))}
     assert loaded == {"wraft.node", "wraft.node._pytest_plugin"}
 
 async def test_fails(raft_cluster):
-    cluster = await raft_cluster(size=3)
+    cluster = await raft_cluster(size=3, state=Counter)
     await cluster.kill(cluster.leader_number)
     assert cluster.running == []
 
 async def test_has_two_clusters(raft_cluster):
-    one, other = await raft_cluster(size=1), await raft_cluster(size=1)
+    one, other = [await raft_cluster(size=1, state=Counter) for _ in range(2)]
     assert one.cluster_key != other.cluster_key
 """
 STATES = """
@@ -111,7 +115,7 @@ async def test_in_another_loop(cluster): ...
 
 @pytest.mark.asyncio(loop_scope="module")
 async def test_in_a_loop_of_its_choice(raft_cluster):
-    await raft_cluster(size=1)
+    await raft_cluster(size=1, state=Counter)
 
 def test_sync(raft_cluster): ...
 
@@ -119,7 +123,7 @@ async def test_unmarked(raft_cluster): ...
 
 @pytest.mark.asyncio
 async def test_does_not_stop(raft_cluster):
-    cluster = await raft_cluster(size=1)
+    cluster = await raft_cluster(size=1, state=Counter)
     stop = cluster._stop
     async def hang():
         await stop()
@@ -144,7 +148,7 @@ async def test_spins(cluster, after_calls):
 
 @MARK
 async def test_next(raft_cluster):
-    await raft_cluster(size=1)
+    await raft_cluster(size=1, state=Counter)
 """
 UNUSED_PLUGINS = [f"-pno:{name}" for name in ("cacheprovider", "playwright", "hypothesispytest")]
 ANYIO = ("pytest.fixture", "pytest.mark.anyio")
@@ -226,7 +230,7 @@ def test_it_works_in_each_mode_and_loop_scope(
 
 @pytest.mark.slow
 def test_the_loop_scope_of_fixtures_may_differ_from_that_of_tests(tmp_path: Path) -> None:
-    test = "async def test_it(raft_cluster): await raft_cluster(size=1)"
+    test = STATES + "async def test_it(raft_cluster): await raft_cluster(size=1, state=Counter)"
     options = [*with_asyncio("auto").split(), "-o", "asyncio_default_test_loop_scope=session"]
     outcomes, output = run_pytest(tmp_path, *options, test_it=test)
     assert outcomes == {"passed": 1}, output

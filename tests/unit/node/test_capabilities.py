@@ -7,8 +7,8 @@ import pytest
 from msgspec import Struct
 
 from examples.own_storage.file_storage import FileStorage
+from tests.keyvalue import KeyValue
 from wraft.core import InvalidConfig, Node, Storage, interfaces
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import Metrics
 from wraft.node._member.network import Network, TransportWithStats, parts_of

@@ -5,11 +5,11 @@ import asyncio
 import pytest
 from prometheus_client import CollectorRegistry
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.careless import Careless
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Config, Node
 from wraft.core.interfaces import BoundedStorage
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import Member, Metrics, NodeError
 from wraft.testing.conformance._waiting import until
@@ -94,7 +94,7 @@ async def test_the_metrics_warn_of_the_quota() -> None:
         await member.init(alone=True)
         await until(lambda: member.node.status().quota.quota_bytes == 10_000, "the quota", 60)
         await Cluster(member.node).put("a", "x" * 8100)
-        for name, value in {"quota_alarm": 1, "quota_exceeded": 0, "state_bytes": 8133}.items():
+        for name, value in {"quota_alarm": 1, "quota_exceeded": 0, "state_bytes": 8135}.items():
             assert registry.get_sample_value(f"raft_{name}", {"node": "a"}) == value
 
 

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.waiting import eventually
 from wraft.cli import main
 from wraft.core import Config, NoLeader, Stopped
 from wraft.core._types import generation_of
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Member
 from wraft.node._data_directory import DataDirectory, read_identity

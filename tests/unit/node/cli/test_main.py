@@ -26,8 +26,6 @@ from wraft.node._errors import ExitCode
         ["get", "k", "--timeout", "soon"],
         ["members", "replace", "a"],
         ["members", "target", str(2**63)],
-        ["watch", "--after", str(2**63)],
-        ["watch", "--after", "-1"],
         ["web", "serve", "site", "--port", "65536"],
         ["run", "--metrics-address", "localhost:65536"],
         ["run", "--bootstrap"],

@@ -6,6 +6,7 @@ from unittest.mock import Mock
 import pytest
 
 from tests.headless.processes import wraft
+from wraft.node import Rights
 from wraft.node._cli import credentials, subcommand
 from wraft.node._errors import ExitCode
 from wraft.transport.common.unstable import ClientToken, new_token
@@ -69,15 +70,11 @@ def test_no_file_stays_if_no_token_was_made() -> None:
     assert not Path("new").exists()
 
 
-@pytest.mark.parametrize("option", ["--read", "--write"])
-def test_an_empty_prefix_does_not_grant_every_key(
-    option: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.parametrize("right", ["read", "propose", "admin"])
+def test_each_option_grants_only_its_right(right: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(credentials, "call_member", call := Mock(return_value=TOKEN))
-    assert "the prefix is empty" in wraft("token", "create", option, "").error
-    assert "requires an argument" in wraft("token", "create", option, "--propose").error
-    wraft("token", "create", f"{option}-all", "--data", "data")
-    assert getattr(call.call_args.args[1].rights, option[2:]) == ("",)
+    wraft("token", "create", f"--{right}", "--data", "data")
+    assert call.call_args.args[1].rights == Rights(**{right: True})
 
 
 def test_an_empty_token_does_not_fall_back_to_the_key(monkeypatch: pytest.MonkeyPatch) -> None:

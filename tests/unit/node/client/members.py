@@ -6,8 +6,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
+from tests.unit.node.store import Store
 from tests.waiting import eventually
-from wraft.coordination import Coordination
 from wraft.core import State
 from wraft.node import ALL_RIGHTS, Client, Member
 from wraft.transport.tcp import TcpTransport
@@ -46,15 +46,13 @@ class Members:
         for stack in self._stacks:
             await stack.aclose()
 
-    def client(self, number: int = 0, **options: Any) -> Client[Coordination]:
+    def client(self, number: int = 0, **options: Any) -> Client[Store]:
         """Make a client that knows one member."""
-        return Client(Coordination, self.addresses[number], self.token, **options)
+        return Client(Store, self.addresses[number], self.token, **options)
 
 
 @asynccontextmanager
-async def cluster(
-    size: int = 1, state: Callable[[], State] = Coordination
-) -> AsyncIterator[Members]:
+async def cluster(size: int = 1, state: Callable[[], State] = Store) -> AsyncIterator[Members]:
     """Run a complete cluster."""
     members = Members()
     try:

@@ -10,12 +10,12 @@ from typing import Any
 from wraft.core import Node
 from wraft.node import ALL_RIGHTS
 from wraft.node._service.client_server import ClientServer
-from wraft.node._service.rights import Caller, Guard
+from wraft.node._service.rights import Caller
 
 OPERATOR = Caller("", "a test", ALL_RIGHTS)
 
 
-async def _take_no_request(_request: bytes, _guard: Guard) -> None:
+async def _take_no_request(_request: bytes, _caller: Caller) -> None:
     raise AssertionError("only commands send requests")
 
 

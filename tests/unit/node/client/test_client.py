@@ -8,22 +8,15 @@ from typing import Any
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
+from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.coordination import (
-    BlockingCluster,
-    Cluster,
-    Coordination,
-    Entry,
-    Put,
-)
-from wraft.coordination._state.commands import CONFLICT
 from wraft.core import CommandFailed, NoLeader, Overloaded, Stopped, TooLarge
 from wraft.core._state_machine.sessions import MAX_CLIENTS
 from wraft.core.errors import StateFailed
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, ClientRejected, Member, NotConnected
 from wraft.node._client.client import connector
@@ -37,38 +30,33 @@ pytestmark = pytest.mark.real_clock
 
 
 async def test_a_client_has_the_calls_of_a_member() -> None:
-    async with cluster() as members, members.client(owner="me") as client:
-        outside, inside = Cluster(client), Cluster(members.members[0].node)
-        revision = await outside.put("colour", "red")
-        assert await inside.entry("colour") == Entry("colour", "red", revision)
-        changes = outside.watch("colour", after=revision)
-        await inside.put("colour", "blue")
-        assert (await anext(changes)).value == "blue"
-        async with outside.lock("backup") as lock:
-            assert [holder.owner for holder in await inside.holders("backup")] == ["me"]
-            assert lock.token > 0
-        assert await inside.holders("backup") == ()
-        with pytest.raises(CommandFailed, match="not an integer"):
-            await outside.add("colour")
+    async with cluster() as members, members.client() as client:
+        node = members.members[0].node
+        await client.propose(Store.put("colour", "red"))
+        assert await node.read(Store.get("colour")) == "red"
+        colours = client.watch(Store.get("colour"))
+        assert await anext(colours) == "red"
+        await node.propose(Store.put("colour", "blue"))
+        assert await anext(colours) == "blue"
+        with pytest.raises(CommandFailed, match="invalid literal"):
+            await client.propose(Store.add("colour"))
 
 
 async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
     async with cluster() as members:
         node = members.members[0].node
-        puts = [Put("n", str(number)) for number in range(3000)]
-        *revisions, conflict, last = await node.propose_many(
-            [*puts, Put("n", "new", revision=0), Put("n", "last")]
+        *sums, _, failure, _ = await node.propose_many(
+            [*[Store.add("n")] * 3000, Store.put("n", "x"), Store.add("n"), Store.put("n", "last")]
         )
-        assert conflict == CONFLICT
-        assert isinstance(last, int)
-        assert revisions == list(range(last - 3000, last))
-        assert await Cluster(node).get("n") == "last"
+        assert isinstance(failure, CommandFailed)
+        assert sums == list(range(1, 3001))
+        assert await node.read(Store.get("n")) == "last"
         assert await node.propose_many([]) == []
 
 
 async def test_256_concurrent_writes_are_applied_once_each() -> None:
     async with cluster() as members, members.client() as client:
-        sums = await asyncio.gather(*(Cluster(client).add("n") for _ in range(256)))
+        sums = await asyncio.gather(*(client.propose(Store.add("n")) for _ in range(256)))
         assert sorted(sums) == list(range(1, 257))
         # They share entries of the log.
         assert members.members[0].node.status().applied_index < 50
@@ -77,34 +65,33 @@ async def test_256_concurrent_writes_are_applied_once_each() -> None:
 async def test_when_its_member_stops_the_client_continues_with_another_one() -> None:
     """It has learned the address. Each command is applied once."""
     async with cluster(3) as members, members.client(1) as client:
-        outside = Cluster(client)
-        changes = outside.watch("n", after=0)
+        changes = client.watch(Store.get("n"))
 
         async def count() -> None:
             for _ in range(100):
-                await outside.add("n")
+                await client.propose(Store.add("n"))
 
         counting = [asyncio.create_task(count()) for _ in range(8)]
-        while int((await anext(changes)).value or "0") < 100:
+        while int(await anext(changes) or "0") < 100:
             pass
         await members.stop(1)
         await asyncio.gather(*counting)
-        assert await outside.get("n") == "800"
+        assert await client.read(Store.get("n")) == "800"
         values = [100]
         while values[-1] < 800:
-            values.append(int((await anext(changes)).value or "0"))
-        assert values == list(range(100, 801))
+            values.append(int(await anext(changes) or "0"))
+        assert values == sorted(set(values))
 
 
 @pytest.mark.slow
 async def test_a_member_that_cannot_apply_the_log_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    async def fail(_query: object) -> None:
+    async def fail(_query: object, **_: object) -> None:
         raise StateFailed("this member needs a newer program")
 
     async with cluster(3) as members, members.client(1) as client:
-        await Cluster(client).put("k", "v")
+        await client.propose(Store.put("k", "v"))
         monkeypatch.setattr(members.members[1].node, "read", fail)
-        assert await Cluster(client).get("k") == "v"
+        assert await client.read(Store.get("k")) == "v"
 
 
 async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -116,7 +103,7 @@ async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.Monke
         monkeypatch.setattr(client_server, "app_name_of", once_another)
         (served,) = members.members[0].client_server.served
         served.close("the client has to connect again")
-        await Cluster(client).put("k", "v")
+        await client.propose(Store.put("k", "v"))
 
 
 async def test_after_many_short_clients_an_idle_one_continues() -> None:
@@ -124,33 +111,29 @@ async def test_after_many_short_clients_an_idle_one_continues() -> None:
     async with cluster() as members:
         connector = MemoryConnector([members.members[0].node], Random(1))
         async with members.client() as idle:
-            await Cluster(idle).add("n")
+            await idle.propose(Store.add("n"))
             for _ in range(MAX_CLIENTS):
-                other = Client(Coordination, data_directory="")
+                other = Client(Store, data_directory="")
                 other._connector = connector
                 async with other:
-                    await Cluster(other).add("n")
-            assert await Cluster(idle).add("n") == MAX_CLIENTS + 2
+                    await other.propose(Store.add("n"))
+            assert await idle.propose(Store.add("n")) == MAX_CLIENTS + 2
 
 
 async def test_programs_without_an_event_loop_use_a_thread() -> None:
-    def program(client: Client[Coordination]) -> str | None:
+    def program(client: Client[Store]) -> str | None:
         with client:
-            blocking = BlockingCluster(client)
-            blocking.put("colour", "red")
-            with blocking.lock("backup") as lock:
-                assert lock.is_held
-            value = blocking.get("colour")
+            blocking = client.blocking()
+            blocking.call(lambda: client.propose(Store.put("colour", "red")))
+            value = blocking.read(Store.get("colour"))
         with pytest.raises(Stopped):
-            blocking.get("colour")
+            blocking.read(Store.get("colour"))
         return value
 
     async with cluster() as members:
         assert await asyncio.to_thread(program, members.client()) == "red"
         with pytest.raises(NotConnected):
-            await asyncio.to_thread(
-                program, Client(Coordination, members.addresses[0], new_token())
-            )
+            await asyncio.to_thread(program, Client(Store, members.addresses[0], new_token()))
 
 
 async def test_without_a_block_a_client_connects_with_its_first_blocking_call() -> None:
@@ -159,19 +142,19 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
 
     def make_member() -> Member[Any]:
         address = f"127.0.0.1:{port}"
-        return Member(Coordination(), KEY, listen=address, storage=storage, node_id=node_id)
+        return Member(Store(), KEY, listen=address, storage=storage, node_id=node_id)
 
     async with make_member() as member:
         await member.init(alone=True)
         token = await member.tokens.create(ALL_RIGHTS)
-    client = Client(Coordination, f"127.0.0.1:{port}", token, timeout=0.5)
-    program = BlockingCluster(client)
+    client = Client(Store, f"127.0.0.1:{port}", token, timeout=0.5)
+    program = client.blocking()
     with pytest.raises(NotConnected):
-        await asyncio.to_thread(program.get, "n")
+        await asyncio.to_thread(program.read, Store.get("n"))
 
     client._timeout = 60
     async with make_member():
-        calls = (asyncio.to_thread(program.add, "n") for _ in range(2))
+        calls = (asyncio.to_thread(lambda: program.propose(Store.add("n"))) for _ in range(2))
         assert sorted(await asyncio.gather(*calls)) == [1, 2]
         await asyncio.to_thread(client.__exit__, None, None, None)
 
@@ -182,34 +165,33 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
 async def test_the_first_connection_says_what_is_wrong() -> None:
     (port,) = free_ports(1)
     with pytest.raises(NotConnected, match=f"127.0.0.1:{port}: Connection refused"):
-        async with Client(Coordination, f"127.0.0.1:{port}", new_token(), timeout=0.3):
+        async with Client(Store, f"127.0.0.1:{port}", new_token(), timeout=0.3):
             pass
     async with cluster(state=KeyValue) as members:
         with pytest.raises(ClientRejected, match="it does not know the token"):
-            async with Client(Coordination, members.addresses[0], new_token()):
+            async with Client(Store, members.addresses[0], new_token()):
                 pass
-        with pytest.raises(ClientRejected, match="KeyValue, not Coordination"):
+        with pytest.raises(ClientRejected, match="KeyValue, not Store"):
             async with members.client():
                 pass
     with pytest.raises(ValueError, match="give either"):
-        Client(Coordination, members.addresses[0])
+        Client(Store, members.addresses[0])
     with pytest.raises(ValueError, match="Clients do not use the cluster key"):
-        Client(Coordination, members.addresses[0], KEY)
+        Client(Store, members.addresses[0], KEY)
 
 
 @pytest.mark.slow
 async def test_without_a_majority_nothing_is_written_or_read() -> None:
     async with cluster(3) as members, members.client(0, timeout=60) as client:
         client._timeout = 0.5  # only now: a busy machine takes longer to connect
-        outside = Cluster(client)
         await members.stop(1)
         await members.stop(2)
         await eventually(lambda: members.members[0].node.status().leader is None)
         await eventually(lambda: not client._batches._has_leader)
         with pytest.raises(NoLeader, match="not applied"):
-            await outside.put("k", "v")
+            await client.propose(Store.put("k", "v"))
         with pytest.raises(NoLeader, match="nothing was read"):
-            await outside.get("k")
+            await client.read(Store.get("k"))
 
 
 async def test_without_a_member_calls_say_so() -> None:
@@ -218,22 +200,26 @@ async def test_without_a_member_calls_say_so() -> None:
         await members.stop(0)
         await eventually(lambda: "refused" in client._error)  # Until then it would send.
         with pytest.raises(NoLeader, match=r"no member is connected: .*Connection refused"):
-            await Cluster(client).put("k", "v")
+            await client.propose(Store.put("k", "v"))
         with pytest.raises(NoLeader, match=r"no member is connected: .*: nothing was read"):
-            await Cluster(client).get("k")
+            await client.read(Store.get("k"))
 
 
 async def test_a_large_value_is_refused_before_it_is_sent() -> None:
     async with cluster() as members, members.client() as client:
         with pytest.raises(TooLarge):
-            await Cluster(client).put("k", "v" * 2**20)
-        assert await Cluster(client).get("k") is None
+            await client.propose(Store.put("k", "v" * 2**20))
+        assert await client.read(Store.get("k")) is None
 
 
 async def test_a_wrong_argument_fails_only_its_own_call() -> None:
     async with cluster() as members, members.client() as client:
-        outside: Any = Cluster(client)
-        calls = [outside.put("a", 5), outside.add("n", 2**64), outside.add("n")]
+        number: Any = 5
+        calls = [
+            client.propose(Store.put("a", number)),
+            client.propose(Store.add("n", 2**64)),
+            client.propose(Store.add("n")),
+        ]
         results: list[Any] = await asyncio.gather(*calls, return_exceptions=True)
         assert [type(result) for result in results] == [TypeError, TypeError, int]
 
@@ -241,49 +227,43 @@ async def test_a_wrong_argument_fails_only_its_own_call() -> None:
 async def test_after_its_end_a_client_is_stopped() -> None:
     async with cluster() as members:
         async with members.client() as client:
-            outside = Cluster(client)
-            waiting = asyncio.create_task(anext(outside.watch("k", after=0)))
-            await outside.get("k")
+            watch = client.watch(Store.get("k"))
+            await anext(watch)
+            waiting = asyncio.ensure_future(anext(watch))
+            await client.read(Store.get("k"))
         with pytest.raises(Stopped):
             await waiting
         with pytest.raises(Stopped):
-            await outside.put("k", "v")
+            await client.propose(Store.put("k", "v"))
 
 
 async def test_a_query_that_is_too_large_fails_alone() -> None:
-    """It would end each connection of this client, and so all its locks."""
+    """It would end each connection of this client."""
     async with cluster() as members, members.client() as client:
-        outside = Cluster(client)
         with pytest.raises(TooLarge):
-            await asyncio.wait_for(anext(outside.watch("k" * 20_000_000)), 5)
-        await outside.put("k" * 262_000, "the longest key")
-        assert await outside.get("k" * 262_000) == "the longest key"
+            await asyncio.wait_for(anext(client.watch(Store.get("k" * 20_000_000))), 5)
+        await client.propose(Store.put("k" * 32_000, "the longest key"))
+        assert await client.read(Store.get("k" * 32_000)) == "the longest key"
 
 
 async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(budget, "_MAX_REQUEST_BYTES", 1)
     async with cluster() as members, members.client() as client:
-        watches = [Cluster(client).watch(after=0) for _ in range(2)]
+        watches = [client.watch(Store.get("colour")) for _ in range(2)]
+        for watch in watches:
+            await anext(watch)
         waiting, surplus = (asyncio.ensure_future(anext(watch)) for watch in watches)
         with pytest.raises(Overloaded, match="this token has too many pending queries"):
             await asyncio.wait_for(surplus, 60)
-        await Cluster(client).put("colour", "red")
-        assert (await waiting).value == "red"
+        await client.propose(Store.put("colour", "red"))
+        assert await waiting == "red"
 
 
 async def test_a_call_in_another_event_loop_is_refused_and_changes_nothing() -> None:
     async with cluster() as members, members.client() as client:
         with pytest.raises(RuntimeError, match="or blocking calls"):
-            await asyncio.to_thread(asyncio.run, Cluster(client).put("colour", "red"))
-        assert await Cluster(client).get("colour") is None
-
-
-async def test_a_lock_with_an_invalid_name_leaves_no_task_that_fails() -> None:
-    async with cluster() as members, members.client() as client:
-        with pytest.raises(TypeError, match="surrogates not allowed"):
-            await Cluster(client).lock("\ud800").acquire()
-        (ending,) = (task for task in asyncio.all_tasks() if "_repeat" in repr(task))
-        assert await ending is None
+            await asyncio.to_thread(asyncio.run, client.propose(Store.put("colour", "red")))
+        assert await client.read(Store.get("colour")) is None
 
 
 # --- Requests of the command line to a member on another machine ---------------------------------
@@ -304,7 +284,7 @@ async def test_without_a_response_the_member_is_not_running() -> None:
     async with cluster() as members:
         received = asyncio.Event()
 
-        async def never_respond(_request: bytes, _guard: object) -> None:
+        async def never_respond(_request: bytes, _caller: object) -> None:
             received.set()
             await asyncio.Event().wait()
 

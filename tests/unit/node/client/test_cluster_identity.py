@@ -12,9 +12,9 @@ import pytest
 
 from tests.unit.core.cluster import QUICK
 from tests.unit.node.client.members import KEY, cluster
+from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.coordination import Cluster, Coordination
 from wraft.core import NoLeader
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import force_new_cluster
@@ -34,7 +34,7 @@ def address() -> str:
 @asynccontextmanager
 async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any]]:
     async with Member(
-        Coordination(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
+        Store(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
     ) as member:
         yield member
 
@@ -46,22 +46,22 @@ async def forced_from(storage: MemoryStorage) -> MemoryStorage:
     return backup
 
 
-async def read(client: Client[Coordination]) -> str | None:
+async def read(client: Client[Store]) -> str | None:
     """Read a value, however long the client needs to connect."""
     async with asyncio.timeout(60):
         while True:
             try:
-                return await Cluster(client).get("colour")
+                return await client.read(Store.get("colour"))
             except NoLeader:
                 continue
 
 
-async def assert_refuses(client: Client[Coordination], reason: str) -> None:
+async def assert_refuses(client: Client[Store], reason: str) -> None:
     """Wait until the client gives this reason. No read may succeed meanwhile."""
 
     async def has_refused() -> bool:
         with pytest.raises(NoLeader) as failed:
-            await Cluster(client).get("colour")
+            await client.read(Store.get("colour"))
         return reason in str(failed.value)
 
     await eventually(has_refused)
@@ -70,9 +70,9 @@ async def assert_refuses(client: Client[Coordination], reason: str) -> None:
 @pytest.mark.slow
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
-        await Cluster(members.members[0].node).put("colour", "red")
-        async with Client(Coordination, [address, *members.addresses], members.token) as client:
-            assert await Cluster(client).get("colour") == "red"
+        await members.members[0].node.propose(Store.put("colour", "red"))
+        async with Client(Store, [address, *members.addresses], members.token) as client:
+            assert await client.read(Store.get("colour")) == "red"
 
 
 @pytest.mark.slow
@@ -82,21 +82,21 @@ async def test_another_cluster_at_the_same_address_is_refused(
     own, foreign = MemoryStorage(), MemoryStorage()
     async with member_at(address, own) as member:
         first = await member.init(alone=True)
-        await Cluster(member.node).put("colour", "red")
-        client = Client(Coordination, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
+        await member.node.propose(Store.put("colour", "red"))
+        client = Client(Store, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
         tokens = member.node.admin.metadata
         await client.__aenter__()
         client._timeout = 0.5
     try:
         async with member_at(address, foreign) as member:
-            writing = asyncio.create_task(Cluster(client).put("colour", "blue"))
+            writing = asyncio.create_task(client.propose(Store.put("colour", "blue")))
             second = await member.init(alone=True)
             await member.node.admin.set_metadata(tokens)  # Otherwise the token keeps it out.
             refusal = f"in the cluster {second}, but this client uses {first}"
             await assert_refuses(client, refusal)
             assert refusal in caplog.text
             await asyncio.gather(writing, return_exceptions=True)
-            assert await Cluster(member.node).get("colour") is None
+            assert await member.node.read(Store.get("colour")) is None
         async with member_at(address, own):
             assert await read(client) == "red"
         async with member_at(address, await forced_from(foreign)) as member:
@@ -110,7 +110,7 @@ async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address
     old = MemoryStorage()
     async with member_at(address, old) as member:
         await member.init(alone=True)
-        client = Client(Coordination, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
+        client = Client(Store, address, await member.tokens.create(ALL_RIGHTS), timeout=60)
         await client.__aenter__()
         client._timeout = 0.5
     try:
@@ -118,7 +118,7 @@ async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address
         for colour in "red", "green":  # One backup is restored twice.
             restored = await forced_from(old)
             async with member_at(address, restored) as member:
-                await Cluster(member.node).put("colour", colour)
+                await member.node.propose(Store.put("colour", colour))
                 assert await read(client) == colour
                 new = member.node.status().cluster
             async with member_at(address, replaced) as member:

@@ -15,9 +15,9 @@ from msgspec import Struct
 
 from tests.unit.node.client.members import Members, cluster
 from tests.unit.node.member.test_requests import failure, result
+from tests.unit.node.store import Store
 from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import eventually
-from wraft.coordination import Coordination
 from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
 from wraft.core.errors import ClusterVersionTooLow, InvalidState
 from wraft.node import Client, ClientRejected, PermissionDenied, Rights
@@ -150,14 +150,14 @@ async def test_a_bad_query_fails_alone(
 
 async def test_a_read_only_token_changes_nothing(members: Members) -> None:
     tokens = members.members[0].tokens
-    async with client_of(members, await tokens.create(Rights(read=("",)))) as client:
+    async with client_of(members, await tokens.create(Rights(read=True))) as client:
         with pytest.raises(PermissionDenied, match="--propose"):
             await client.propose(Tickets.buy(1))
         with pytest.raises(QueryFailed):
             await client.read(Tickets.misbehave("modify"))
         assert await client.read(Tickets.remaining) == 1000
-    async with client_of(members, await tokens.create(Rights(write=("a",)))) as client:
-        with pytest.raises(PermissionDenied, match="--read-all"):
+    async with client_of(members, await tokens.create(Rights(admin=True))) as client:
+        with pytest.raises(PermissionDenied, match="--read"):
             await client.read(Tickets.remaining)
 
 
@@ -195,8 +195,8 @@ async def test_the_sender_is_the_token_and_cannot_be_forged(members: Members) ->
 
 
 async def test_a_client_of_another_state_is_rejected(members: Members) -> None:
-    with pytest.raises(ClientRejected, match="is Tickets, not Coordination"):
-        await client_of(members, state=Coordination).__aenter__()
+    with pytest.raises(ClientRejected, match="is Tickets, not Store"):
+        await client_of(members, state=Store).__aenter__()
     with pytest.raises(InvalidState, match="pass the State's class first"):
         client_of(members, state="localhost:7400")
 
@@ -280,7 +280,7 @@ async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent
         await members.members[0].node.admin.transfer_leadership(newer.node_id)
         async with Client(NewTickets, members.addresses[2], token, timeout=60) as client:
             await client.read(NewTickets.sold)
-            lie = patch.object(client, "_encode", return_value=encode(sent))
+            lie = patch.object(client._codec, "encode_command", return_value=encode(sent))
             with lie, pytest.raises(ClusterVersionTooLow):
                 await client.propose(Tickets.buy(1))
             await client.propose(Tickets.buy(1))

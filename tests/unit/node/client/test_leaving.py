@@ -10,8 +10,8 @@ from contextlib import AsyncExitStack
 import pytest
 
 from tests.unit.node.client.members import KEY
+from tests.unit.node.store import Store
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Coordination
 from wraft.core import Config
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, Member
@@ -31,17 +31,17 @@ async def test_a_member_that_is_cut_off_from_the_others_is_left(
     async with AsyncExitStack() as stack:
         for _ in range(3):
             tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
-            member = Member(Coordination(), KEY, transport=PartitionedTransport(tcp, partitions))
+            member = Member(Store(), KEY, transport=PartitionedTransport(tcp, partitions))
             members.append(await stack.enter_async_context(member))
             addresses.append(f"127.0.0.1:{tcp.port}")
         first, cut_off, last = members
         first.node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
-        async with Client(Coordination, addresses[1], token, timeout=60) as client:
-            assert await Cluster(client).add("n") == 1
+        async with Client(Store, addresses[1], token, timeout=60) as client:
+            assert await client.propose(Store.add("n")) == 1
             partitions.split([[cut_off.node_id], [first.node_id, last.node_id]])
-            assert await Cluster(client).add("n") == 2
+            assert await client.propose(Store.add("n")) == 2
     assert "it has found no leader" in caplog.text
 
 
@@ -63,12 +63,12 @@ class SlowStorage(MemoryStorage):
 async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "wraft.node")
     storage, tcp = SlowStorage(), TcpTransport(KEY, listen="127.0.0.1:0")
-    async with Member(Coordination(), KEY, transport=tcp, storage=storage) as member:
+    async with Member(Store(), KEY, transport=tcp, storage=storage) as member:
         await member.init(alone=True)
         token = await member.tokens.create(ALL_RIGHTS)
-        async with Client(Coordination, f"127.0.0.1:{tcp.port}", token, timeout=60) as client:
+        async with Client(Store, f"127.0.0.1:{tcp.port}", token, timeout=60) as client:
             storage.delay = 2.5
-            assert await Cluster(client).add("n") == 1
+            assert await client.propose(Store.add("n")) == 1
             storage.delay = 0.0
             assert "disconnecting from its member" not in caplog.text
 
@@ -82,14 +82,15 @@ async def test_a_follower_whose_disk_hangs_is_left() -> None:
     async with AsyncExitStack() as stack:
         for storage in storages:
             tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
-            member = Member(Coordination(), KEY, transport=tcp, storage=storage, config=config)
+            member = Member(Store(), KEY, transport=tcp, storage=storage, config=config)
             members.append(await stack.enter_async_context(member))
             addresses.append(f"127.0.0.1:{tcp.port}")
         members[0].node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
         token = await members[0].tokens.create(ALL_RIGHTS)
-        async with Client(Coordination, addresses[1], token, timeout=60) as client:
-            watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+        async with Client(Store, addresses[1], token, timeout=60) as client:
+            watch = client.watch(Store.get("colour"))
+            assert await anext(watch) is None
             storages[1].delay = 3600.0
-            await Cluster(members[0].node).put("colour", "blue")
-            assert (await asyncio.wait_for(anext(watch), 60)).value == "blue"
+            await members[0].node.propose(Store.put("colour", "blue"))
+            assert await asyncio.wait_for(anext(watch), 60) == "blue"

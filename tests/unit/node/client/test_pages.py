@@ -10,8 +10,8 @@ import pytest
 from tests.unit.coordination.client.members import member
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
-from wraft.coordination import Cluster, Coordination, Put
-from wraft.core import Context
+from tests.unit.node.store import Store
+from tests.waiting import eventually
 from wraft.node import Client
 from wraft.node._client.client import PendingQueries, connector
 from wraft.node._client.command_connection import CommandConnection
@@ -27,23 +27,22 @@ TEXT = "\N{EURO SIGN}" * 50_000
 @pytest.mark.real_clock
 async def test_entries_and_watches_take_more_than_a_message_holds() -> None:
     async with cluster() as members, members.client() as client:
-        outside = Cluster(client)
-        await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20)))
-        await asyncio.gather(*(outside.put(f"{n:02}", TEXT) for n in range(20, 40)))
-        watch = outside.watch(after=0)
-        first, second, change, _ = await asyncio.gather(
-            outside.entries(), outside.entries(), anext(watch), outside.delete("none")
+        await asyncio.gather(*(client.propose(Store.put(f"{n:02}", TEXT)) for n in range(20)))
+        await asyncio.gather(*(client.propose(Store.put(f"{n:02}", TEXT)) for n in range(20, 40)))
+        watch, expected = client.watch(Store.entries), {f"{n:02}": TEXT for n in range(40)}
+        results = await asyncio.gather(
+            client.read(Store.entries()), client.read(Store.entries()), anext(watch)
         )
-        assert first == second
-        assert [entry.value for entry in first.entries] == [TEXT] * 40
-        assert [change, *[await anext(watch) for _ in range(39)]] == list(first.entries)
+        assert list(results) == [expected] * 3
+        await client.propose(Store.put("new", ""))
+        assert await anext(watch) == {**expected, "new": ""}
 
 
 @pytest.mark.real_clock
 async def test_a_command_gets_a_large_result_over_the_network() -> None:
     result = TEXT.encode() * 40
 
-    async def handle(_request: bytes, _guard: object) -> bytes:
+    async def handle(_request: bytes, _caller: object) -> bytes:
         return result
 
     async with cluster() as members:
@@ -57,31 +56,30 @@ async def test_a_command_gets_a_large_result_over_the_network() -> None:
 async def test_pages_are_of_one_revision(then: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """All keys change after the third page."""
     monkeypatch.setattr(client_server, "PAGE_BYTES", 8)
-    async with member() as node:
-        links, client = MemoryConnector([node], Random(1)), Client(Coordination, data_directory="")
+    async with member(Store()) as node:
+        links, client = MemoryConnector([node], Random(1)), Client(Store, data_directory="")
         client._connector = links
         pages, on_page = [], PendingQueries.on_page
 
-        def change(value: str) -> None:  # Immediately, which only a single member may do.
-            node.state.apply(Put("a", value * 20), Context())
-            node.state.apply(Put("b", value * 20), Context())
+        async def change(value: str) -> None:
+            await node.propose_many([Store.put(key, value * 20) for key in "ab"])
 
-        def interfere(queries: PendingQueries, page: Page) -> None:
-            on_page(queries, page)
+        def hold_back_the_third(queries: PendingQueries, page: Page) -> None:
             pages.append(page)
-            if len(pages) == 3:
-                change("2")
-                if then == "break":
-                    links.break_link()
-                elif then == "cancel":
-                    reading.cancel()
+            if len(pages) != 3:
+                on_page(queries, page)
 
-        monkeypatch.setattr(PendingQueries, "on_page", interfere)
-        change("1")
+        monkeypatch.setattr(PendingQueries, "on_page", hold_back_the_third)
+        await change("1")
         async with client:
-            reading = asyncio.create_task(Cluster(client).entries())
+            reading = asyncio.create_task(client.read(Store.entries()))
+            await eventually(lambda: len(pages) == 3)
+            await change("2")
+            on_page(client._queries, pages[2])
+            if then == "break":
+                links.break_link()
+            elif then == "cancel":
+                reading.cancel()
             await asyncio.wait([reading])
-            found = await (Cluster(client).entries() if then == "cancel" else reading)
-        value, revision = ("1", 2) if then == "nothing" else ("2", 4)
-        assert [entry.value for entry in found.entries] == [value * 20] * 2
-        assert found.revision == revision
+            found = await (client.read(Store.entries()) if then == "cancel" else reading)
+        assert found == dict.fromkeys("ab", ("1" if then == "nothing" else "2") * 20)

@@ -15,6 +15,7 @@ import pytest
 
 from tests.unit.node.client.members import cluster
 from tests.unit.node.client.test_cluster_identity import member_at
+from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination, LockLost
@@ -39,7 +40,7 @@ Servers = testing.LocalCluster[Any]
 
 @pytest.fixture
 async def servers(tmp_path: Path) -> AsyncIterator[Servers]:
-    async with testing.LocalCluster(Coordination, directory=tmp_path, checked=False) as running:
+    async with testing.LocalCluster(Store, directory=tmp_path, checked=False) as running:
         yield running
 
 
@@ -76,8 +77,8 @@ async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Serv
     behind = await cut_off_a_follower(servers)
     token = await servers.create_token()
     asyncio.get_running_loop().call_later(0.5, servers.heal)
-    async with Client(Coordination, servers.addresses[behind], token, timeout=60) as client:
-        assert await Cluster(client).add("n") == 1
+    async with Client(Store, servers.addresses[behind], token, timeout=60) as client:
+        assert await client.propose(Store.add("n")) == 1
 
 
 @pytest.mark.slow
@@ -88,29 +89,30 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
         staying_at(one, token) as first,
         staying_at(two, token) as second,
         staying_at(three, token) as third,
-        Client(Coordination, one, token, timeout=60) as client,
-        Client(Coordination, one, other, timeout=60) as other_client,
+        Client(Store, one, token, timeout=60) as client,
+        Client(Store, one, other, timeout=60) as other_client,
     ):
-        watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+        watch = client.watch(Store.get("colour"))
+        assert await anext(watch) is None
         change = asyncio.ensure_future(anext(watch))
         await Tokens(await servers.wait_for_leader()).revoke(id_of(token), timeout=60)
-        await Cluster(other_client).put("colour", "blue")
+        await other_client.propose(Store.put("colour", "blue"))
         reason = f"the token {id_of(token)} was revoked. An operator can create a new one"
         with pytest.raises(Stopped, match=reason):
             await asyncio.wait_for(change, 60)
         with pytest.raises(Stopped, match=reason):
-            await Cluster(client).put("colour", "green")
+            await client.propose(Store.put("colour", "green"))
         await servers.wait_for(lambda: first and second and third, "the end of all links")
         assert all(reason in ends[0] for ends in (first, second, third))
         with pytest.raises(ClientRejected, match=reason):
-            async with Client(Coordination, two, token, timeout=60):
+            async with Client(Store, two, token, timeout=60):
                 pass
 
 
 async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("wraft.coordination._client.leases._MAX_INTERVAL", 0.1)
+    monkeypatch.setattr("wraft.coordination._lease._MAX_INTERVAL", 0.1)
     async with (
-        cluster() as members,
+        cluster(state=Coordination) as members,
         Client(Coordination, members.addresses, members.token, timeout=60) as client,
     ):
 
@@ -125,15 +127,16 @@ async def test_a_lock_that_ends_with_its_token_says_so(monkeypatch: pytest.Monke
 
 @pytest.mark.slow
 async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
-    async with testing.LocalCluster(Coordination, directory=tmp_path, size=1) as servers:
+    async with testing.LocalCluster(Store, directory=tmp_path, size=1) as servers:
         token = await servers.create_token(expires=3600)
-        async with Client(Coordination, servers.addresses, token, timeout=60) as client:
-            watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+        async with Client(Store, servers.addresses, token, timeout=60) as client:
+            watch = client.watch(Store.get("colour"))
+            assert await anext(watch) is None
             change = asyncio.ensure_future(anext(watch))
-            await Cluster(client).get("colour")  # Meanwhile the watch reaches the member.
+            await client.read(Store.get("colour"))  # Meanwhile the watch reaches the member.
             servers.advance(3600)
             await asyncio.sleep(1)  # The member shares this event loop, so its timers run first.
-            await Cluster(servers.leader).put("colour", "blue")
+            await servers.leader.propose(Store.put("colour", "blue"))
             with pytest.raises(Stopped, match="has expired"):
                 await asyncio.wait_for(change, 60)
         assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
@@ -288,18 +291,22 @@ async def test_a_thief_cannot_leave_a_token_that_is_too_short_to_revoke() -> Non
 
 
 @pytest.mark.slow
-async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key() -> None:
+async def test_tokens_that_are_made_concurrently_leave_room_for_a_new_key(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(tokens, "_MAX_NAME", 40_000)
     async with cluster(3) as members:
         stores = [member.tokens for member in members.members]
-        large = Rights(read=("x" * 40_000,))
-        made = await asyncio.gather(*(one.create(large) for one in stores), return_exceptions=True)
+        made = await asyncio.gather(
+            *(one.create(ALL_RIGHTS, name="x" * 40_000) for one in stores), return_exceptions=True
+        )
         assert ["revoke some first" in str(one) for one in made].count(True) == 2
         await asyncio.gather(*(one.create(ALL_RIGHTS) for one in stores * 2))
         assert len(await stores[0].list()) == 8
 
 
 async def test_no_file_of_a_member_has_the_secret(tmp_path: Path) -> None:
-    async with testing.LocalCluster(Coordination, directory=tmp_path, size=1) as servers:
+    async with testing.LocalCluster(Store, directory=tmp_path, size=1) as servers:
         token = await servers.create_token(name="a name to find")
     stored = contents_of(tmp_path / "member-0")
     secret = token.rpartition("_")[2]
@@ -328,18 +335,18 @@ async def test_tokens_that_have_ended_make_room_and_valid_ones_never(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(tokens, "_KEPT_REVOKED", 1)
+    monkeypatch.setattr(tokens, "_MAX_NAME", 40_000)
     async with cluster() as members:
         store = members.members[0].tokens
         for name in "abc":
             await store.revoke(id_of(await store.create(ALL_RIGHTS, name=name)))
         assert [one.name for one in await store.list()] == ["", "b", "c"]
-        large = Rights(read=("x" * 40_000,))
-        first = await store.create(large, name="first")
+        first = await store.create(ALL_RIGHTS, name="first".ljust(40_000))
         with pytest.raises(OperationRefused, match="revoke some first"):
-            await store.create(large)
+            await store.create(ALL_RIGHTS, name="x" * 40_000)
         await store.revoke(id_of(first))
-        await store.create(large, name="second")
-        assert [one.name for one in await store.list()] == ["", "second"]
+        await store.create(ALL_RIGHTS, name="second".ljust(40_000))
+        assert [one.name.strip() for one in await store.list()] == ["", "second"]
 
 
 async def test_invalid_arguments_change_nothing() -> None:
@@ -348,7 +355,7 @@ async def test_invalid_arguments_change_nothing() -> None:
         store = members.members[0].tokens
         for error, call in {
             "no right": store.create(Rights()),
-            "rights is invalid": store.create(Rights(write=text)),
+            "rights is invalid": store.create(Rights(read=text)),
             "one line": store.create(ALL_RIGHTS, name="a\nforged line of the log"),
             "above 0": store.create(ALL_RIGHTS, expires=0),
         }.items():

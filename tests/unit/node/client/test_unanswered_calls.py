@@ -19,7 +19,7 @@ from wraft.node import Client
 
 
 @asynccontextmanager
-async def at_a_follower() -> AsyncIterator[tuple[Members, Cluster, MemoryConnector]]:
+async def at_a_follower() -> AsyncIterator[tuple[Members, Client[Coordination], MemoryConnector]]:
     """Connect to the first of `members.nodes`, which is a follower, and then to each next one."""
     async with three() as members:
         members.nodes.sort(key=lambda node: node.node_id == node.status().leader)
@@ -28,7 +28,7 @@ async def at_a_follower() -> AsyncIterator[tuple[Members, Cluster, MemoryConnect
         client = Client(Coordination, data_directory="", timeout=60)
         client._connector = connector
         async with client:
-            yield members, Cluster(client), connector
+            yield members, client, connector
 
 
 def mute(members: Members, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -42,7 +42,7 @@ def mute(members: Members, monkeypatch: pytest.MonkeyPatch) -> None:
 async def test_a_lock_survives_a_one_way_cut_just_before_its_renewal(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async with at_a_follower() as (members, cluster, connector), cluster.lock("job") as lock:
+    async with at_a_follower() as (members, client, connector), Cluster(client).lock("job") as lock:
         await asyncio.sleep(3.3)
         mute(members, monkeypatch)
         await asyncio.sleep(2.2)
@@ -56,26 +56,28 @@ async def test_a_read_leaves_such_a_member_although_a_watch_gets_answers(
 ) -> None:
     async def change_and_watch() -> None:
         while True:
-            await members.program(2).add("n")
+            await members.program(2).put("n", "new revision")
             await anext(watch)
             await asyncio.sleep(0.1)
 
-    async with at_a_follower() as (members, cluster, _):
-        watch = cluster.watch(after=await cluster.put("colour", "red"))
+    async with at_a_follower() as (members, client, _):
+        await Cluster(client).put("colour", "red")
+        watch = client.watch(Coordination.entry("n"))
+        await anext(watch)
         mute(members, monkeypatch)
         watching = asyncio.create_task(change_and_watch())
-        assert await asyncio.wait_for(cluster.get("colour"), 2.6) == "red"
+        assert await asyncio.wait_for(Cluster(client).get("colour"), 2.6) == "red"
         watching.cancel()
 
 
 async def test_a_command_whose_answer_is_lost_is_applied_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async with at_a_follower() as (members, cluster, connector):
-        await cluster.get("n")
+    async with at_a_follower() as (members, client, connector):
+        await Cluster(client).get("n")
         assert connector._link is not None
         monkeypatch.setattr(connector._link, "on_message", lambda _: None)
-        assert await cluster.add("n") == 1
+        await Cluster(client).put("n", "1", revision=0)  # Applying it again would be a conflict.
         assert (await members.program(2).get("n"), connector.connections) == ("1", 2)
 
 
@@ -84,17 +86,17 @@ async def test_a_slow_cluster_causes_few_reconnections_and_no_lasting_patience(
 ) -> None:
     read = Node.read
 
-    async def slow(node: Node[Any], reader: Any) -> Any:
+    async def slow(node: Node[Any], reader: Any, **options: Any) -> Any:
         await asyncio.sleep(4)
-        return await read(node, reader)
+        return await read(node, reader, **options)
 
-    async with at_a_follower() as (_, cluster, connector):
+    async with at_a_follower() as (_, client, connector):
         with monkeypatch.context() as patch:
             patch.setattr(Node, "read", slow)
             for _ in range(20):
-                await cluster.get("colour")
+                await Cluster(client).get("colour")
         assert connector.connections == 3
         await asyncio.sleep(6)
         assert connector._link is not None
         monkeypatch.setattr(connector._link, "on_message", lambda _: None)
-        assert await asyncio.wait_for(cluster.add("n"), 2.2) == 1
+        await asyncio.wait_for(Cluster(client).put("n", "1", revision=0), 2.2)

@@ -10,7 +10,7 @@ import pytest
 
 from tests.unit.node.client.members import KEY
 from wraft.core import Context, OperationRefused
-from wraft.node import ALL_RIGHTS, Member, Rights
+from wraft.node import ALL_RIGHTS, Member
 from wraft.node._client.client import connector
 from wraft.node._client.command_connection import CommandConnection
 from wraft.node._doctor.finding import examine_report
@@ -59,7 +59,8 @@ class Machine:
 
 
 @pytest.fixture
-async def machine() -> AsyncIterator[Machine]:
+async def machine(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Machine]:
+    monkeypatch.setattr("wraft.node._service.tokens._MAX_NAME", 40_000)  # to fill the space quickly
     machine = Machine()
     async with machine.member as member:
         member.node.admin.bootstrap()
@@ -77,24 +78,24 @@ async def test_tokens_that_only_a_wrong_clock_sees_as_expired_are_kept(machine: 
 
 
 async def test_one_reading_of_a_clock_deletes_no_token_to_make_room(machine: Machine) -> None:
-    tokens, large = machine.member.tokens, Rights(read=("x" * 40_000,))
-    await tokens.create(large, expires=DAY)
+    tokens, padding = machine.member.tokens, " " * 40_000
+    await tokens.create(ALL_RIGHTS, name=padding, expires=DAY)
     machine.days_ahead = 2
     with pytest.raises(OperationRefused, match="revoke some first"):
-        await tokens.create(large)
+        await tokens.create(ALL_RIGHTS, name=padding)
     machine.days_ahead = 0
     assert await machine.states() == ["valid"]
 
 
 async def test_expired_tokens_make_room_after_revoked_ones(machine: Machine) -> None:
-    tokens, large = machine.member.tokens, Rights(read=("x" * 25_000,))
-    await tokens.create(large, name="expired", expires=DAY)
+    tokens, padding = machine.member.tokens, " " * 25_000
+    await tokens.create(ALL_RIGHTS, name="expired" + padding, expires=DAY)
     machine.days_ahead = 2
-    await tokens.revoke(ClientToken(await tokens.create(large)).id)
-    await tokens.create(large, name="a")
-    assert [token.name for token in await tokens.list()] == ["expired", "a"]
-    await tokens.create(large, name="b")
-    assert [token.name for token in await tokens.list()] == ["a", "b"]
+    await tokens.revoke(ClientToken(await tokens.create(ALL_RIGHTS, name=padding)).id)
+    await tokens.create(ALL_RIGHTS, name="a" + padding)
+    assert [token.name.strip() for token in await tokens.list()] == ["expired", "a"]
+    await tokens.create(ALL_RIGHTS, name="b" + padding)
+    assert [token.name.strip() for token in await tokens.list()] == ["a", "b"]
 
 
 async def test_a_token_is_valid_again_when_the_leaders_clock_is_corrected(machine: Machine) -> None:

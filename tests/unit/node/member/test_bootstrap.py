@@ -5,11 +5,11 @@ from contextlib import AsyncExitStack
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C
 from tests.unit.node.member.test_member import make_member
 from tests.waiting import eventually
 from wraft.core import NoLeader, Role
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 

@@ -11,10 +11,10 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from wraft.core import Config, Context, InvalidConfig, Node, name_of
 from wraft.core._types import CLOSED
 from wraft.core.errors import InvalidState
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import DataDirectoryInUse, DataDirectoryRefused, Member, Metrics
 from wraft.node._data_directory import default_name
@@ -48,7 +48,7 @@ async def test_three_members_form_a_cluster() -> None:
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
     assert type(KeyValue.delete("colour")) in get_args(two.command_type)
-    assert two.state_reference == "wraft.core.keyvalue:KeyValue"
+    assert two.state_reference == "tests.keyvalue:KeyValue"
 
 
 @pytest.mark.slow

@@ -12,8 +12,8 @@ from typing import Any, ClassVar
 import msgspec
 import pytest
 
+from tests.keyvalue import KeyValue
 from wraft.core import Config, Context, RaftError, State
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import ALL_RIGHTS, Member, NodeError
 from wraft.node._errors import ExitCode, RequestFailed, exit_code_of, name_of_error
@@ -82,7 +82,7 @@ async def test_a_json_command_returns_the_result_of_apply(member: Member[Any]) -
     assert await result(member, GetState(10, local=True)) == {"items": {"k": "v"}}
     failed = await failure(member, propose({"type": "unknown"}))
     assert failed.code == ExitCode.FAILED
-    assert "not a command of wraft.core.keyvalue:KeyValue: " in str(failed)
+    assert "not a command of tests.keyvalue:KeyValue: " in str(failed)
 
 
 async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ import pytest
 from wraft.node import UnknownState
 from wraft.node._member.state_loader import load_state
 
-KEY_VALUE = "wraft.core.keyvalue:KeyValue"
+KEY_VALUE = "tests.keyvalue:KeyValue"
 
 
 @pytest.fixture

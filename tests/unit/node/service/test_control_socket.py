@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from wraft.coordination import Coordination
+from tests.unit.node.store import Store
 from wraft.core import NoLeader
 from wraft.node import Client, DataDirectoryRefused, NotConnected
 from wraft.node._client.command_connection import CommandConnection, call_member
@@ -50,7 +50,7 @@ class Handler:
         self.blocked = asyncio.Event()
         self.go_on = asyncio.Event()
 
-    async def __call__(self, data: bytes, _guard: object) -> bytes | int:
+    async def __call__(self, data: bytes, _caller: object) -> bytes | int:
         request = decode_request(data)
         if isinstance(request, Transfer):
             raise NoLeader("there is no leader")
@@ -145,7 +145,7 @@ async def test_without_a_response_only_the_outcome_of_a_change_is_unknown(
 ) -> None:
     received = asyncio.Event()
 
-    async def never_respond(_request: bytes, _guard: object) -> bytes:
+    async def never_respond(_request: bytes, _caller: object) -> bytes:
         received.set()
         await asyncio.Event().wait()
         raise AssertionError
@@ -194,7 +194,7 @@ async def test_requests_have_a_limit_and_results_have_none(
         b"",
         b"nonsense",
         b"\x93\x05\x00" + b"\x91" * 100_000,
-        encode(Hello("client", "Coordination")),
+        encode(Hello("client", "Store")),
         None,
     ],
     ids=["empty", "malformed", "too deep", "a client without a node", "too large"],
@@ -220,7 +220,7 @@ async def test_a_member_that_stops_closes_idle_links(tmp_path: Path, server: Con
 async def test_a_damaged_data_directory_fails_immediately(tmp_path: Path) -> None:
     (tmp_path / "member.json").write_text("nonsense")
     with pytest.raises(NotConnected, match="damaged"):
-        async with Client(Coordination, data_directory=tmp_path, timeout=1):
+        async with Client(Store, data_directory=tmp_path, timeout=1):
             pass
     with pytest.raises(DataDirectoryRefused, match="damaged"):
         await call(tmp_path, GetStatus())

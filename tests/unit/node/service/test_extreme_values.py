@@ -19,10 +19,10 @@ import msgspec
 import pytest
 
 from wraft.coordination import Coordination
-from wraft.coordination._state import commands, queries
 from wraft.core import Config, Environment, Node, Role
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.raft import Raft
+from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.sessions import SessionCommands
 from wraft.core._wire import messages as raft_messages
 from wraft.core._wire.codec import MESSAGE_VERSION
@@ -87,7 +87,7 @@ def changed(value: Any, changes: dict[Place, object], place: Place = ()) -> Any:
     if isinstance(value, Encoded):
         return msgspec.msgpack.encode(parts[0])
     if isinstance(value, msgspec.Struct):
-        return type(value)(*parts)
+        return type(value)(**dict(zip(value.__struct_fields__, parts, strict=True)))
     return tuple(parts) if parts else value
 
 
@@ -151,7 +151,10 @@ class Cluster:
             )
             await self.stack.enter_async_context(node)
             owner: Any = SimpleNamespace(
-                node=node, command_type=commands.Command, state_reference="", keeper_transport=None
+                node=node,
+                command_type=types_of_apply(node.state)[0],
+                state_reference="",
+                keeper_transport=None,
             )
             server = owner.client_server = ClientServer(partial(requests.handle_request, owner))
             server.start(node, ())
@@ -172,7 +175,7 @@ class Cluster:
                 break
             await asyncio.sleep(0.1)
         node = self.members[self.count % 3].node
-        await node.propose(commands.Put("count", str(self.count)))
+        await node.propose(Coordination.put("count", str(self.count)))
         for _ in range(200):
             await asyncio.sleep(0.01)
             if self._is_whole(case):
@@ -225,7 +228,7 @@ def batch(cluster: Cluster, *of: object) -> Any:
     return encoded(SessionCommands(client, 7, 7, tuple(map(encoded, of)), count))
 
 
-TWO_COMMANDS = (commands.Renew(1), commands.Renew(1))
+TWO_COMMANDS = (Coordination.renew("a"), Coordination.renew("a"))
 
 
 def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
@@ -270,17 +273,17 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
 
 
 def requests_of(cluster: Cluster) -> list[Any]:
-    c, q, m = commands, queries, client_messages
-    lease = max(cluster.members[0].node.state.leases.by_number, default=0)
+    c, m = Coordination, client_messages
+    claim = f"claim {cluster.count}"
     proposed = (
-        (c.Grant(60.0), c.Put("key", "1", 0, 0, 1.0), c.Add("key"), c.Delete("key", 1)),
-        (c.Transaction((c.Check("key", 0), c.Holds("lock", 1))), c.Renew(1), c.Expire(1, 0)),
-        (c.Acquire("lock", lease, 1), c.Release("lock", lease, 1), c.Revoke(1)),
-        (c.Push("queue", "item"), c.Take("queue", lease, 2), c.Finish("queue", lease, 2)),
+        (c.put("key", "1", ttl=1.0), c.put("key", "1", 0), c.delete("key", 1)),
+        (c.delete_prefix("key"),),
+        (c.claim(claim, "lock", "name", ttl=60.0), c.renew(claim), c.release(claim)),
+        (c.enqueue("name", "item"), c.claim(claim, "queue", "name", ttl=1.0), c.finish(claim)),
     )
-    asked = (q.GetEntries(), q.GetChanges("", 1), q.GetToken("lock", 1, 1, 1))
+    asked = (c.entries(), c.holder("name"), c.progress(claim))
     called = (
-        requests.Propose(b'["put", "key", "value"]', 1.0),
+        requests.Propose(b'{"type": "put", "key": "key", "value": "value"}', 1.0),
         requests.GetState(1.0),
         requests.ChangeMembers(1.0, demote=(STRANGER,) * 2, target_size=3),
         requests.ChangeMembers(1.0, add=(MEMBERS[0],), target_size=3),
@@ -290,7 +293,7 @@ def requests_of(cluster: Cluster) -> list[Any]:
     return [
         m.Propose(7, batch(cluster, *TWO_COMMANDS)),
         *(m.Propose(7, batch(cluster, *some)) for some in proposed),
-        *(m.Ask(1, encoded(query), wait=True) for query in asked),
+        *(m.Ask(1, encoded(query), wait=True, method=type(query).__name__) for query in asked),
         *(m.Call(1, encoded(request)) for request in called),
         m.Forget(1),
         m.NextPage(),
@@ -409,7 +412,7 @@ def test_evidence_of_a_clone_stops_only_that_follower(name: str, extreme: int) -
                     encoded_parts = map(msgspec.msgpack.encode, changed(value, {place: extreme}))
                     members[route.receiver].transport.deliver(sender, payload_of(*encoded_parts))
         await asyncio.sleep(1)
-        await bystander.node.propose(commands.Put("key", "1"))
+        await bystander.node.propose(Coordination.put("key", "1"))
         stopped = [member.node.status().error_type for member in (leader, members[1], bystander)]
         assert stopped in (["", "", ""], ["", "Superseded", ""])
 

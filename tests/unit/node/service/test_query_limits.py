@@ -66,7 +66,7 @@ class Reader:
     def __init__(self, server: ClientServer, token: str = "eve") -> None:
         self.received: list[Any] = []
         self.is_full = False
-        self.served = server.serve(self, Caller(token, "a test", Rights(read=("",))))
+        self.served = server.serve(self, Caller(token, "a test", Rights(read=True)))
         self.served.on_message(m.encode(m.Hello(token, "Library")))
         self.received.clear()
         self._numbers = iter(range(10_000))
@@ -169,7 +169,6 @@ async def test_unread_errors_do_not_hold_their_results(server: Any, how: str) ->
 async def test_the_watches_of_a_token_do_not_delay_others_long_after_it_is_gone(
     server: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(queries, "monotonic", asyncio.get_running_loop().time)
     slow_down(monkeypatch, queries.Queries, "_run")
     revoked, other = Reader(server), Reader(server, "ann")
     for count in range(1, 401):

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.test_keepers import Items
-from wraft.core.keyvalue import KeyValue
 from wraft.node.testing import LocalCluster
 
 pytestmark = pytest.mark.real_clock

@@ -6,7 +6,6 @@ Errors raised by a running member are in `wraft.core.errors`.
 from enum import IntEnum
 from typing import Final
 
-from wraft.coordination import PermissionDenied as PermissionDenied  # noqa: PLC0414 - exported
 from wraft.core import errors
 
 
@@ -32,6 +31,10 @@ class NotConnected(NodeError):
 
 class ClientRejected(NotConnected):
     """The members rejected the client's token, or run another State."""
+
+
+class PermissionDenied(errors.RaftError):
+    """The client's token lacks a right. Nothing was read or changed."""
 
 
 class RequestFailed(NodeError):

@@ -112,12 +112,11 @@ def raft_cluster(
 
         cluster = await raft_cluster(size=3, state=MyState)
 
-    It takes the arguments of `wraft.node.testing.LocalCluster`, except `directory`. The State
-    defaults to the key/value store. The test must run with pytest-asyncio, or with anyio's plugin
-    and its asyncio backend; otherwise, use `LocalCluster` directly.
+    It takes the arguments of `wraft.node.testing.LocalCluster`, except `directory`. The test must
+    run with pytest-asyncio, or with anyio's plugin and its asyncio backend; otherwise, use
+    `LocalCluster` directly.
     """
-    from wraft.core.keyvalue import KeyValue  # noqa: PLC0415  pytest always loads this module
-    from wraft.node.testing import LocalCluster  # noqa: PLC0415  likewise
+    from wraft.node.testing import LocalCluster  # noqa: PLC0415  pytest always loads this module
 
     item, test = request.node, request.node.obj
     has_asyncio = item.get_closest_marker("asyncio") and "asyncio_mode" in request.config.option
@@ -137,7 +136,7 @@ def raft_cluster(
     clusters.timeout = None  # A plugin may rerun a test that has failed.
 
     async def make(
-        size: int = 3, state: Callable[[], State] = KeyValue, **options: Any
+        size: int = 3, *, state: Callable[[], State], **options: Any
     ) -> LocalCluster[Any]:
         directory = tmp_path_factory.mktemp("cluster")
         cluster = await LocalCluster(state, directory=directory, size=size, **options).__aenter__()

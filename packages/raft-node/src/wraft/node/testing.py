@@ -16,7 +16,7 @@ import time
 from collections.abc import Callable, Iterable
 from contextlib import AsyncExitStack
 from pathlib import Path
-from typing import Any, Final, Generic, Literal, Protocol, Self, overload
+from typing import Any, Final, Generic, Literal, Protocol, Self
 
 import msgspec
 
@@ -327,7 +327,7 @@ class LocalCluster(Generic[S_co]):
         """Advance the members' wall clocks, so that a test need not wait for `Context.call_at`.
 
         Timers that become due run within a second, and before the next command. They all see the
-        new `Context.now`. Raft's timeouts, leases and locks are not affected.
+        new `Context.now`. Raft's timeouts and the timers of `Context.call_later` are not affected.
 
         :raises InvalidConfig: `seconds` is negative or not finite
         """
@@ -468,12 +468,11 @@ def _holds(condition: Callable[[], object]) -> bool:
 class MakeCluster(Protocol):
     """The type of the fixture `raft_cluster`."""
 
-    @overload
     async def __call__(
         self, size: int = 3, *, state: Callable[[], S_co], **options: Any
-    ) -> LocalCluster[S_co]: ...
-    @overload
-    async def __call__(self, size: int = 3, **options: Any) -> LocalCluster[Any]: ...
+    ) -> LocalCluster[S_co]:
+        """Start a cluster, and wait until it is complete."""
+        ...
 
 
 class RunningMember(Generic[S_co]):

@@ -2,13 +2,13 @@
 
 import datetime as dt
 import re
-import shlex
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import click
+from msgspec.structs import asdict
 
-from wraft.cli.unstable.options import Decorator, combine, option
+from wraft.cli.unstable.options import Decorator, option
 from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,
@@ -53,12 +53,6 @@ def new(options: Options, out: Path | None, *, kept: bool) -> None:
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
 
 
-def _prefix(text: str) -> str:
-    if not text:  # from an unset variable, for example
-        raise ValueError("the prefix is empty: use --read-all or --write-all")
-    return text
-
-
 def _duration(text: str) -> float:
     match = re.fullmatch("([1-9][0-9]{0,5})([smhd])", text)
     if match is None:
@@ -66,21 +60,12 @@ def _duration(text: str) -> float:
     return float(int(match[1]) * _UNITS[match[2]])
 
 
-def _prefix_options(right: str, allows: str) -> Decorator:
-    text = f"{allows} all names with this prefix (can be repeated)"
-    return combine(
-        option(f"--{right} PREFIX", text, type=_prefix, multiple=True),
-        option(f"--{right}-all", f"{allows} all names"),
-    )
-
-
 token: Final = Subcommands(help="Create, list or revoke client tokens.")
 
 
 @token.command(writes=True)
-@_prefix_options("read", "read and watch")
-@_prefix_options("write", "write, lock, queue and read")
-@option("--propose", "read a custom State and propose commands to it")
+@option("--read", "read the State, and run and watch its queries")
+@option("--propose", "propose any command, and read")
 @option(
     "--admin",
     "view the status, take backups, and manage members and tokens. An admin can grant "
@@ -91,16 +76,12 @@ token: Final = Subcommands(help="Create, list or revoke client tokens.")
 @_out_option("--token-file")
 @request_options()
 def create(
-    options: Options, name: str | None, expires: float | None, out: Path | None, **given: Any
+    options: Options, name: str | None, expires: float | None, out: Path | None, **given: bool
 ) -> None:
     """Create a token and print it. It cannot be shown again."""
-    read = ("",) if given["read_all"] else given["read"]
-    write = ("",) if given["write_all"] else given["write"]
-    rights = Rights(read, write, given["propose"], given["admin"])
+    rights = Rights(**given)
     if rights == Rights():
-        raise InvalidArgument(
-            "specify at least one right: --read PREFIX, --write PREFIX, --propose or --admin"
-        )
+        raise InvalidArgument("specify at least one right: --read, --propose or --admin")
     member = find_member(options)
     request = CreateToken(options.timeout, rights, name or "", expires)
     if out is None:
@@ -129,7 +110,7 @@ def list_tokens(options: Options) -> None:
 @option("--all", "revoke all tokens, as after a leak of the cluster key or an admin token", "every")
 @request_options()
 def revoke(options: Options, token_id: str | None, *, every: bool) -> None:
-    """Revoke a token permanently. This ends its connections, watches and locks."""
+    """Revoke a token permanently. This ends its connections and watches."""
     if every == (token_id is not None):
         raise InvalidArgument("pass either an ID from `wraft token list`, or --all")
     ids = call_member(find_member(options), RevokeToken(options.timeout, token_id))
@@ -148,8 +129,4 @@ def _date(time: float | None) -> str:
 
 def _options(rights: Rights) -> str:
     """Return the options that would create a token with these rights."""
-    words: list[str] = []
-    for flag, prefixes in ("--read", rights.read), ("--write", rights.write):
-        for prefix in prefixes:
-            words += [flag, prefix] if prefix else [f"{flag}-all"]
-    return shlex.join(words + ["--propose"] * rights.propose + ["--admin"] * rights.admin)
+    return " ".join(f"--{name}" for name, is_granted in asdict(rights).items() if is_granted)

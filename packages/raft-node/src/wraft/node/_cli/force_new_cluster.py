@@ -158,8 +158,8 @@ def _describe_loss(survivor: Survivor) -> str:
         "LOST, even if they were acknowledged. If you can still start a majority of the voters, do "
         "that instead: it loses nothing.\nIf there are several survivors, use the one whose last "
         "entry has the highest term, and among those the one with the most entries. Start all "
-        "others with empty directories.\nAll locks and leases end. Revisions and fencing tokens "
-        "jump ahead based on this machine's clock, which must be correct: "
+        "others with empty directories.\nThe State is told the time of this recovery, for example "
+        "to end locks and raise fencing tokens, so this machine's clock must be correct: "
         f"{time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime())}."
     )
 

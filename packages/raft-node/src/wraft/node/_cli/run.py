@@ -63,7 +63,7 @@ def _addresses(text: str) -> tuple[str, ...]:
 )
 @option(
     "--state NAME",
-    "the State to replicate: coordination, todo, another installed State, or module:Class "
+    "the State to replicate: the name of an installed State, or module:Class "
     "(default: the one stored in the data directory)",
 )
 @data_option
@@ -175,8 +175,7 @@ def _state_name(name: str | None, directory: Path) -> str:
     identity = read_identity(directory)
     if identity is None:
         raise InvalidArgument(
-            "no State specified: pass --state coordination, todo, another installed State, or "
-            "module:Class"
+            "no State specified: pass --state with the name of an installed State, or module:Class"
         )
     return identity.state
 

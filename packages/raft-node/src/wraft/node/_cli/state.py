@@ -5,12 +5,12 @@ import sys
 import click
 import msgspec
 
+from wraft.cli.unstable.options import option
 from wraft.node._cli.subcommand import (
     InvalidArgument,
     Options,
     Subcommand,
     find_member,
-    local_option,
     request_options,
     write_json,
 )
@@ -50,7 +50,11 @@ def query(options: Options, name: str, arguments: str) -> None:
 
 
 @click.command(cls=Subcommand)
-@local_option
+@option(
+    "--local",
+    "read this member's local copy, which works without a leader but may be stale (default: a "
+    "linearizable read)",
+)
 @request_options()
 def state(options: Options, *, local: bool) -> None:
     """Print the replicated state as JSON."""

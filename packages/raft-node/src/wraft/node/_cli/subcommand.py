@@ -11,8 +11,8 @@ import click
 import msgspec
 
 from wraft.cli.unstable.options import Command, Decorator, combine, hide_secrets, option
-from wraft.coordination import Coordination, CoordinationError
 from wraft.core import InvalidConfig, RaftError
+from wraft.core.interfaces import S_co
 from wraft.core.unstable import MAX_COUNT, printable
 from wraft.node._client.client import Client, Connector, connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
@@ -80,7 +80,7 @@ class Subcommand(Command):
             return self._run(Options(**shared), **own)
         except (InvalidArgument, InvalidConfig) as error:
             return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
-        except (NodeError, RaftError, CoordinationError) as error:
+        except (NodeError, RaftError) as error:
             return _fail(exit_code_of(error), error, str(error), as_json=as_json)
         except Exception as error:
             cause = error.__cause__ if isinstance(error, TypeError) else error
@@ -149,11 +149,6 @@ data_option: Final = option(
 json_option: Final = option(
     "--json", "print JSON. Errors other than syntax errors go to standard error, also as JSON"
 )
-local_option: Final = option(
-    "--local",
-    "read this member's local copy, which works without a leader but may be stale (default: a "
-    "linearizable read)",
-)
 member_options: Final = combine(
     data_option,
     option(
@@ -169,7 +164,7 @@ member_options: Final = combine(
     option(
         "--key-file FILE",
         "a file containing the cluster key, instead of a token. Works even without a leader, "
-        f"but not for put, get, delete, watch or lock (default without a token: ${KEY_VARIABLE})",
+        f"but not for put, get, delete or lock (default without a token: ${KEY_VARIABLE})",
         type=Path,
     ),
     json_option,
@@ -227,11 +222,14 @@ def _credential(options: Options, *, takes_token: bool) -> ClientToken | Sequenc
     return cluster_keys(options.key_file)
 
 
-def make_client(options: Options) -> Client[Coordination]:
-    """Return an unconnected client for these options. Raises the same errors as `find_member`."""
+def make_client(state: Callable[[], S_co], options: Options) -> Client[S_co]:
+    """Return an unconnected client for these options.
+
+    :raises InvalidArgument: the options are incomplete or conflicting
+    """
     server = _server(options)
     if server is None:
-        return Client(Coordination, data_directory=data_directory(options), timeout=options.timeout)
+        return Client(state, data_directory=data_directory(options), timeout=options.timeout)
     if options.key_file is not None:
         raise InvalidArgument(
             "this command takes a token, not the cluster key: pass --token-file FILE. `wraft token "
@@ -239,7 +237,7 @@ def make_client(options: Options) -> Client[Coordination]:
         )
     token = _token(options.token_file)
     with _errors_of_server():
-        return Client(Coordination, server, token, timeout=options.timeout)
+        return Client(state, server, token, timeout=options.timeout)
 
 
 @contextmanager

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-import socket
 import threading
 from collections.abc import (
     AsyncIterator,
@@ -16,18 +15,15 @@ from collections.abc import (
 )
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
-from functools import cache, partial
+from functools import partial
 from itertools import count
 from random import SystemRandom
-from typing import Any, Final, Generic, Protocol, Self, TypeVar, get_type_hints, overload
+from typing import Any, Final, Generic, Protocol, Self, TypeVar, overload
 
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination import Coordination
-from wraft.coordination.unstable import Access, Command, with_owner
-from wraft.coordination.unstable import Query as CoordinationQuery
-from wraft.core import Call, MsgpackDecoder, NoLeader, OutcomeUnknown, Stopped, errors
+from wraft.core import Call, NoLeader, OutcomeUnknown, Stopped, errors
 from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
@@ -105,9 +101,8 @@ class Client(Generic[S_co]):
             await client.propose(Tickets.buy(2))
             print(await client.read(Tickets.remaining))
 
-    For `Coordination`, pass the client to `Cluster`. In synchronous code, use `client.blocking()`
-    or `BlockingCluster(client)`. The client then connects on the first call, and reconnects in each
-    forked process. Use `with client` to connect and disconnect explicitly.
+    In synchronous code, use `client.blocking()`. The client then connects on the first call, and
+    reconnects in each forked process. Use `with client` to connect and disconnect explicitly.
 
     The client talks to one member at a time and learns the addresses of the others. It fails over
     if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
@@ -124,7 +119,6 @@ class Client(Generic[S_co]):
     :param server: the address of a member, or several separated by commas
     :param token: the token itself (not a file name), from `wraft token create` or `Member.tokens`
     :param data_directory: connect to the local member in this directory instead of to `server`
-    :param owner: the name under which this program holds locks. Defaults to "host:process id"
     :param timeout: the timeout of each call and of the first connection, in seconds. For a large
         response, it applies to each page
     :raises ValueError: the address or the token is malformed
@@ -141,9 +135,6 @@ class Client(Generic[S_co]):
     _is_stopped = True
     _why_stopped = "this client is not connected: use it in a `with` block"
     _is_served = False
-    _caller = ""
-    _access: Access | None = None
-    """None if this client has all rights."""
     _leader_timeout = _LEADER_TIMEOUT[0]
     _check_timeout = _CHECK_TIMEOUT[0]
     _cluster = ("", 0)
@@ -159,7 +150,6 @@ class Client(Generic[S_co]):
         token: str | None = None,
         *,
         data_directory: str | os.PathLike[str] | None = None,
-        owner: str | None = None,
         timeout: float = 10.0,
     ) -> None:
         if not callable(state):
@@ -168,7 +158,6 @@ class Client(Generic[S_co]):
             )
         blank = self._blank = state()
         self._codec, self._app = Codec(blank), app_name_of(blank)
-        self._is_coordination = isinstance(blank, Coordination)
         self._connector: Connector
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
@@ -176,7 +165,6 @@ class Client(Generic[S_co]):
             self._connector = connector(server, ClientToken(token), fail_fast=True)
         else:
             raise ValueError("give either server and token, or data_directory")
-        self._owner = owner
         self._timeout = timeout
         self._starting: dict[int, threading.Lock] = {}
         """One per process, because a lock that is held during a fork stays locked in the child."""
@@ -223,7 +211,7 @@ class Client(Generic[S_co]):
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        """Disconnect, giving commands in flight (such as a lock release) a second to finish."""
+        """Disconnect, giving commands in flight a second to finish."""
         with suppress(TimeoutError):
             async with asyncio.timeout(_CLOSE_TIMEOUT):
                 await self._batches.wait_until_idle()
@@ -278,15 +266,13 @@ class Client(Generic[S_co]):
     async def propose(self, command: Call[S_co, T], /) -> T: ...
     @overload
     async def propose(self: _OfApplyState[C, T], command: C, /) -> T: ...
-    @overload  # pyright cannot match the previous one with `MemberConnection`.
-    async def propose(self: Client[Coordination], command: Command, /) -> int: ...
     async def propose(self, command: Any, /) -> Any:
         """Apply a command exactly once, and return its result. See `Node.propose` for errors.
 
         :raises PermissionDenied: the token does not allow it; nothing was proposed
         """
         self._require_running()
-        data, version = self._encode(command), getattr(command, "state_version", 0)
+        data, version = self._codec.encode_command(command), getattr(command, "state_version", 0)
         try:
             outcome = await self._batches.propose(data, version, self._timeout)
         except (NoLeader, OutcomeUnknown) as error:
@@ -296,15 +282,6 @@ class Client(Generic[S_co]):
         if outcome.status == FAILED and outcome.data.startswith(_DENIED):
             raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
         return self._codec.decode_outcome(outcome, command)
-
-    def _encode(self, command: Any) -> bytes:
-        """Validate and encode a command, so that a bad one cannot fail its whole batch."""
-        data = self._codec.encode_command(command)
-        if not self._is_coordination:
-            return data
-        access = self._access
-        prepared = with_owner(self._caller, command) if access is None else access.prepare(command)
-        return data if prepared is command else encode(prepared)
 
     # --- queries ----------------------------------------------------------------------------------
 
@@ -326,8 +303,8 @@ class Client(Generic[S_co]):
         """Yield the result of a `@query`, and then each time that it changes.
 
         The first result is that of `read`, and so are the errors. After that, the watch outlasts
-        any outage and never returns to an earlier state. It skips results if they change more
-        often than every 50 ms, or if the member has many watches or slow ones.
+        any outage and never returns to an earlier state. It skips results if they change hundreds
+        of times per second, or if the member has many watches or slow ones.
         """
         ask, decode = self._prepare(query)
         data = None
@@ -400,29 +377,7 @@ class Client(Generic[S_co]):
                 self._reconnection.leave(str(error))
                 self._on_lost()
 
-    # --- the rest of a `MemberConnection`, for `Coordination` -------------------------------------
-
-    @property
-    def owner(self) -> str:
-        """See `MemberConnection`. By default, a forked process gets a different name."""
-        return self._owner or f"{socket.gethostname()}:{os.getpid()}"
-
-    async def query(self, query: CoordinationQuery[T], /) -> T:
-        """See `MemberConnection`."""
-        kind: Any = type(query)
-        answer: T = _decoder_for(kind).decode(await self._read(Ask(0, encode(query), wait=False)))
-        return answer
-
-    async def wait(self, query: CoordinationQuery[T | None], /) -> T:
-        """See `MemberConnection`. The wait continues on another member if this one stops."""
-        self._require_running()
-        kind: Any = type(query)
-        data = await self._queries.ask(Ask(0, encode(query), wait=True))
-        answer: T = _decoder_for(kind).decode(data)
-        return answer
-
-    def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
-        """See `MemberConnection`."""
+    def _call(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
         self._connect_in_thread(even_if_closed=False)
         return self._thread.run(start)
 
@@ -483,8 +438,6 @@ class Client(Generic[S_co]):
                 self._on_welcome(welcome)
 
     def _on_welcome(self, welcome: Welcome) -> None:
-        self._caller, rights = welcome.caller, welcome.rights
-        self._access = None if rights.is_all else Access(welcome.caller, rights.read, rights.write)
         resolve(self._welcomed, None)
         if not welcome.cluster:
             self._reconnection.leave("it is not in a cluster yet (`wraft init` creates one)")
@@ -561,11 +514,11 @@ class BlockingClient(Generic[S_co]):
     def propose(self: _OfApplyState[C, T], command: C, /) -> T: ...
     def propose(self, command: Any, /) -> Any:
         """See `Client.propose`."""
-        return self._client.call(lambda: self._client.propose(command))
+        return self.call(lambda: self._client.propose(command))
 
     def read(self, query: QueryOf[S_co, T], /) -> T:
         """See `Client.read`."""
-        return self._client.call(lambda: self._client.read(query))
+        return self.call(lambda: self._client.read(query))
 
     def watch(self, query: QueryOf[S_co, T], /) -> Iterator[T]:
         """See `Client.watch`. Iterating blocks until the next result.
@@ -578,11 +531,18 @@ class BlockingClient(Generic[S_co]):
         def receive(_: int) -> T:
             nonlocal data
             start = partial(client._next_result, ask, decode, data)  # noqa: SLF001 - as above
-            data, result = call_cancellable(client.call, start)
+            data, result = call_cancellable(self.call, start)
             return result
 
         # Not a generator, which an exception would exhaust, and a fork could leave "executing".
         return map(receive, count())
+
+    def call(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        """Await `start()` in the client's thread, and return its result.
+
+        Use it to call asynchronous code that is built on the `Client`.
+        """
+        return self._client._call(start)  # noqa: SLF001 - the same module
 
 
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
@@ -671,7 +631,7 @@ class PendingQueries:
         :param on_page: called for each page of a large answer
         :raises NoLeader: the member has found no leader for a while
         :raises Overloaded: too many queries are pending
-        :raises TooLarge: the key is longer than any command could contain
+        :raises TooLarge: the query does not fit in a message
         """
         number = next(self._numbers)
         message = encode(replace(ask, number=number))
@@ -702,7 +662,7 @@ class PendingQueries:
         """Resend all pending queries to the newly connected member."""
         self._is_connected = True
         for pending in self._pending.values():
-            pending.pages = bytearray()  # This member answers at another revision.
+            pending.pages = bytearray()  # This member may answer from a later state.
             self._send(pending.message)
 
     def on_answer(self, answer: Answered | ErrorResponse) -> None:
@@ -729,11 +689,6 @@ class PendingQueries:
             pending.on_page()
             if page.is_last:
                 pending.answered.set_result(bytes(pending.pages))
-
-
-@cache
-def _decoder_for(query: Any) -> MsgpackDecoder[Any]:
-    return MsgpackDecoder(get_type_hints(query.answer)["return"])
 
 
 # --- staying connected ----------------------------------------------------------------------------

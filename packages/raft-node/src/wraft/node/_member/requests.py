@@ -49,7 +49,7 @@ from wraft.core.unstable import (
 from wraft.node._data_directory import BackupFile, journal_bytes
 from wraft.node._errors import ExitCode, NodeError, PermissionDenied, RequestFailed
 from wraft.node._member.network import IntroducerTransport, for_operator
-from wraft.node._service.rights import Caller, Guard, Rights
+from wraft.node._service.rights import Caller, Rights
 from wraft.node._service.tokens import TokenInfo, Tokens
 from wraft.transport.common import JsonDecoder, PeerStats
 from wraft.transport.keeper import KeeperInfo, KeeperTransport, OtherCopy
@@ -104,14 +104,14 @@ class Request(msgspec.Struct, Generic[Result], frozen=True, tag=True):
         (base,) = vars(cls)["__orig_bases__"]
         return get_args(base)[0]
 
-    def authorize(self, _member: AnyMember, guard: Guard, /) -> None:
+    def authorize(self, caller: Caller, /) -> None:
         """:raises PermissionDenied: the caller's token does not allow this request"""
         name = type(self).__name__
         if not self.for_admins:
             raise PermissionDenied(
                 f"{name} cannot be requested with a token: pass --key-file or --data"
             )
-        if not guard.caller.rights.admin:
+        if not caller.rights.admin:
             raise PermissionDenied(f"this token may not request {name}: it needs --admin")
 
     async def run(self, member: AnyMember, caller: Caller, /) -> Result:
@@ -129,9 +129,8 @@ class Propose(Request[bytes], frozen=True):
     """JSON that msgspec can convert to the command type of the state."""
     timeout: Seconds
 
-    def authorize(self, member: AnyMember, guard: Guard) -> None:
-        if not guard.caller.rights.is_all:
-            guard.check_command(lambda: self._decode(member))
+    def authorize(self, caller: Caller) -> None:
+        caller.check_propose()
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         node, command = member.node, self._decode(member)
@@ -174,8 +173,8 @@ class RunQuery(Request[bytes], frozen=True):
     """A JSON object."""
     timeout: Seconds
 
-    def authorize(self, _member: AnyMember, guard: Guard) -> None:
-        guard.check_whole_state()
+    def authorize(self, caller: Caller) -> None:
+        caller.check_read()
 
     async def run(self, member: AnyMember, _caller: Caller) -> bytes:
         queries = member.client_server.queries
@@ -201,8 +200,8 @@ class GetState(Request[bytes], frozen=True):
     local: bool = False
     """Read this member's replica, which may be stale. Otherwise the read is linearizable."""
 
-    def authorize(self, _member: AnyMember, guard: Guard) -> None:
-        guard.check_whole_state()
+    def authorize(self, caller: Caller) -> None:
+        caller.check_read()
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
@@ -472,12 +471,12 @@ def decode_request(data: bytes) -> Request[Any]:
 
 
 async def handle_request(
-    member: AnyMember, data: bytes, guard: Guard, *, in_program: bool = False
+    member: AnyMember, data: bytes, caller: Caller, *, in_program: bool = False
 ) -> object:
     """Check an encoded request against the caller's rights, run it, and return its result."""
-    request, caller = decode_request(data), guard.caller
-    if caller.id or not caller.rights.is_all:
-        request.authorize(member, guard)
+    request = decode_request(data)
+    if caller.id:
+        request.authorize(caller)
     if in_program and not request.for_programs:
         text = "this member is embedded in a program, and accepts only init, token and backup"
         raise RequestFailed(ExitCode.FAILED, "Refused", text)

@@ -27,7 +27,7 @@ from wraft.node._member.state_loader import load_state
 from wraft.node._process.log import log_event
 from wraft.node._service.client_server import ClientServer
 from wraft.node._service.control_socket import ControlServer
-from wraft.node._service.rights import Guard
+from wraft.node._service.rights import Caller
 from wraft.node._stuck_entry import skip_advice
 
 REQUEST_GRACE: Final = 2.0
@@ -271,7 +271,7 @@ async def wait_until_writable(directory: Path) -> None:
         await control.close(grace=0)
 
 
-async def _refuse(_request: bytes, _guard: Guard) -> object:
+async def _refuse(_request: bytes, _caller: Caller) -> object:
     raise RequestFailed(
         ExitCode.NOT_RUNNING,
         WAITING_FOR_DISK,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
-from contextlib import suppress
 from math import inf
 from time import monotonic
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, cast, runtime_checkable
@@ -12,9 +11,7 @@ from weakref import WeakValueDictionary
 
 import msgspec
 
-from wraft.coordination import Coordination, PermissionDenied
-from wraft.coordination.unstable import AnyQuery, NodeConnection, expire_leases
-from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, Refused, Status, Stopped
+from wraft.core import Node, Overloaded, RaftError, Refused, Status, Stopped
 from wraft.core.errors import StateFailed
 from wraft.core.unstable import (
     EXPIRED,
@@ -27,7 +24,13 @@ from wraft.core.unstable import (
     decode_session_commands,
     encode_failure,
 )
-from wraft.node._errors import NodeError, UnknownQuery, exit_code_of, name_of_error
+from wraft.node._errors import (
+    NodeError,
+    PermissionDenied,
+    UnknownQuery,
+    exit_code_of,
+    name_of_error,
+)
 from wraft.node._service.budget import POLL_INTERVAL, Budget
 from wraft.node._service.messages import (
     PAGE_BYTES,
@@ -52,7 +55,7 @@ from wraft.node._service.messages import (
     encode,
 )
 from wraft.node._service.queries import Queries
-from wraft.node._service.rights import ALL_RIGHTS, Caller, Guard, Rights, session_name
+from wraft.node._service.rights import ALL_RIGHTS, Caller, Rights, session_name
 from wraft.node._service.tokens import Tokens
 from wraft.transport.common.unstable import Admission, Verdict
 
@@ -65,7 +68,6 @@ _MAX_MESSAGE: Final = PAGE_BYTES + 1024
 _MAX_DENIED: Final = 4096
 _MAX_REASON: Final = 200
 """The limits on the number and length of outcomes that are sent for a rejected batch."""
-_decode_query = MsgpackDecoder(AnyQuery).decode
 
 TOKEN_LEASE: Final = 10.0
 """Seconds for which a member trusts what it knows about tokens, from the start of a linearizable
@@ -76,12 +78,8 @@ _CHECK_TIMEOUT: Final = 5.0
 """Seconds that a new client waits for a leader: less than the TCP `CONNECT_TIMEOUT`."""
 _RESPONSE_GRACE: Final = 2.0
 """Seconds to finish responding after a token has ended: a command may revoke its own token."""
-_LEASE_GRACE: Final = 15.0
-"""Seconds for which leases outlast their token, so that an honest holder of a lock stops first."""
-_SWEEP_INTERVAL: Final = 2.0
-_SWEEP_BATCH: Final = 1000
 
-Handle: TypeAlias = Callable[[bytes, Guard], Awaitable[object]]
+Handle: TypeAlias = Callable[[bytes, Caller], Awaitable[object]]
 """Authorizes and executes an encoded CLI request, and returns its result."""
 
 
@@ -153,9 +151,7 @@ class _Gate:
         """This member knows of every revocation made before this time."""
         self._renewing: asyncio.Task[bool] | None = None
         self._timer: asyncio.TimerHandle | None = None
-        self._sweeping: asyncio.Task[None] | None = None
-        node.observe_status(self._on_status)
-        self._on_status(node.status())
+        node.observe_status(lambda _: self._review_all())
 
     async def admit(self, token_id: str) -> Admission:
         """Look up a token. A member that is behind may not know of new or revoked tokens."""
@@ -182,29 +178,6 @@ class _Gate:
         if self._timer is None:
             self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
         return served
-
-    def _on_status(self, status: Status) -> None:
-        self._review_all()
-        is_leader = status.leader == status.node_id and status.error is None
-        if is_leader and self._sweeping is None and isinstance(self._node.state, Coordination):
-            self._sweeping = asyncio.create_task(self._end_orphaned_leases(self._node.state))
-        elif not is_leader and self._sweeping is not None:
-            self._sweeping.cancel()
-            self._sweeping = None
-
-    async def _end_orphaned_leases(self, state: Coordination) -> None:
-        """End the leases of tokens that are no longer valid, with their keys, locks and claims.
-
-        A renewal during the grace period saves a lease, because this member's clock may be wrong.
-        """
-        while True:
-            commands = expire_leases(
-                state, lambda token: self._tokens.validity(token)[0] is not Verdict.ACCEPTED
-            )
-            await asyncio.sleep(_LEASE_GRACE if commands else _SWEEP_INTERVAL)
-            with suppress(RaftError):  # The next round finds them again.
-                for start in range(0, len(commands), _SWEEP_BATCH):
-                    await self._node.propose_many(commands[start : start + _SWEEP_BATCH])
 
     async def _confirm(self) -> bool:
         """Renew `TOKEN_LEASE`, and return whether that succeeded."""
@@ -259,8 +232,6 @@ class ServedClient:
         self.caller = caller
         self._server = server
         self._node = server.node
-        self._guard = Guard(caller, None if self._node is None else self._node.state)
-        self._is_limited = not caller.rights.is_all
         self._connection = connection
         self._budget = budget
         self._turns = asyncio.Lock()
@@ -268,7 +239,6 @@ class ServedClient:
         self._until = inf
         self._dismissal = ""
         self._port: ClientPort | None = None
-        self._node_connection: NodeConnection | None = None
         self._has_read = False
         """Whether this member is known to have everything that the client saw elsewhere."""
         self._queries: dict[int, asyncio.Task[None]] = {}
@@ -313,8 +283,7 @@ class ServedClient:
 
     def close_for(self, error: object) -> None:
         """Close the connection. An error may quote the state, so only its readers get the text."""
-        may_read = "" in self.caller.rights.read or self.caller.rights.propose
-        is_secret = isinstance(error, str | Stopped | StateFailed) and not may_read
+        is_secret = isinstance(error, str | Stopped | StateFailed) and not self.caller.may_read
         self.close("this member has stopped: see its log" if is_secret else str(error))
 
     def on_closed(self) -> None:
@@ -348,13 +317,12 @@ class ServedClient:
                 if app != (own := app_name_of(self._node.state)):
                     self.send(Rejected(f"the state of this member is {own}, not {app}"))
                     return
-                if isinstance(self._node.state, Coordination):
-                    self._node_connection = NodeConnection(self._node)
                 self._port = port = self._node.serve_client(
                     session_name(self.caller.id, client), self
                 )
-                who = self.caller.id, self.caller.rights
-                self.send(Welcome(port.proposed_at, port.state_version, *port.cluster, *who))
+                self.send(
+                    Welcome(port.proposed_at, port.state_version, *port.cluster, self.caller.id)
+                )
                 self.send(LeaderChanged(_leader_for_clients(self._node.status())))
             case Propose(request, batch, state_version) if self._port is not None:
                 if not self.caller.id or self._admit(self._port, request, batch):
@@ -376,7 +344,7 @@ class ServedClient:
         """Return whether the caller may propose a batch. If not, all of its commands fail."""
         batch = decode_session_commands(data)
         try:
-            self._guard.check_batch(port, request, batch)
+            self.caller.check_batch(port, request, batch)
         except PermissionDenied as error:
             outcome = Outcome(FAILED, f"{type(error).__name__}: {error}"[:_MAX_REASON].encode())
             count = min(len(batch.commands), _MAX_DENIED)
@@ -404,7 +372,7 @@ class ServedClient:
 
     async def _respond(self, number: int, data: bytes) -> None:
         async def respond() -> bytes:
-            return encode(await self._server.handle(data, self._guard))
+            return encode(await self._server.handle(data, self.caller))
 
         response = None
         try:
@@ -417,28 +385,22 @@ class ServedClient:
             self.close("this member is stopping")
 
     async def _answer(self, node: Node[Any], ask: Ask) -> None:
-        async def answer() -> bytes:
-            if not ask.query:
-                return await node.read(lambda _: b"")
-            if ask.method or (connection := self._node_connection) is None:
-                return await self._answer_custom(node, ask)
-            query: Any = _decode_query(ask.query)
-            if self._is_limited:
-                self._guard.check_query(query)
-            return encode(await (connection.wait(query) if ask.wait else connection.query(query)))
-
         response = None
         try:
-            await self._send_answer(ask.number, await self._budget.run(answer(), self._turns))
+            await self._send_answer(
+                ask.number, await self._budget.run(self._run_query(node, ask), self._turns)
+            )
         except (Stopped, StateFailed) as error:
             self.close_for(error)  # Another member can answer.
-        except (RaftError, ValueError) as error:  # ValueError: also an unknown query
+        except (RaftError, ValueError) as error:
             response = _error_response(ask.number, error)
         if response is not None:  # As in `_respond`.
             await self._send_when_possible(response)
 
-    async def _answer_custom(self, node: Node[Any], ask: Ask) -> bytes:
-        self._guard.check_whole_state()
+    async def _run_query(self, node: Node[Any], ask: Ask) -> bytes:
+        if not ask.query:
+            return await node.read(lambda _: b"")
+        self.caller.check_read()
         queries = cast("Queries", self._server.queries)
         try:
             decode = queries.codec.decode_query

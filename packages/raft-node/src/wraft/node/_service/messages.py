@@ -11,7 +11,6 @@ import msgspec
 
 from wraft.core import MsgpackDecoder
 from wraft.core.unstable import Answer, Count, FirstNumber, Name, Outcome, RequestId
-from wraft.node._service.rights import Rights
 
 # --- from the client ------------------------------------------------------------------------------
 
@@ -40,11 +39,11 @@ class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
     query: bytes
     """If it is empty, so is the answer, which only shows that the member reaches a leader."""
     wait: bool
-    """If true, wait until there is an answer. If false, do a linearizable read."""
+    """If true, wait until the result changes. If false, do a linearizable read."""
     method: Name = ""
-    """The name of a `@query`, or "" for a query of `Coordination`."""
+    """The name of a `@query`."""
     seen: Annotated[bytes, msgspec.Meta(max_length=32)] = b""
-    """When waiting for a `@query`: the `digest_of` the result that the client has."""
+    """When waiting: the `digest_of` the result that the client has."""
 
 
 class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
@@ -82,8 +81,6 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The time of the cluster's last forced recovery or restore, in microseconds, or 0."""
     caller: Name
     """The `Caller.id` of the client."""
-    rights: Rights
-    """The member rejects a whole batch if one command exceeds them, so the client checks first."""
 
 
 class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):
@@ -122,7 +119,7 @@ class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
 class Page(msgspec.Struct, frozen=True, array_like=True, tag=20):
     """Part of an answer larger than `PAGE_BYTES`. The next page is sent after `NextPage`.
 
-    All pages are from the same revision. If the connection is lost, the client repeats the query.
+    All pages are from the same result. If the connection is lost, the client repeats the query.
     """
 
     number: Count

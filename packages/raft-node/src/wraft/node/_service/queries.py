@@ -1,4 +1,4 @@
-"""Answers the queries and watches of a custom State for clients.
+"""Answers the queries and watches of clients.
 
 A watch is a long poll: the client sends a digest of its latest result, and gets the next result
 that differs. The member reruns the queries in *rounds*, which follow changes of the state and
@@ -11,11 +11,11 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
+import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cached_property
-from time import monotonic
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
@@ -35,9 +35,12 @@ MAX_ARGUMENT_BYTES: Final = 32 * 1024
 _MAX_VALUES: Final = 500_000
 """In a result. No signal interrupts decoding it either."""
 
-_MIN_INTERVAL: Final = 0.05
-"""Seconds between rounds."""
-_INTERVAL_PER_WATCH: Final = 0.003
+_MAX_CREDIT: Final = 0.05
+"""Seconds of idle time that count towards later pauses, so that short bursts are not delayed."""
+_PAUSE_PER_ROUND: Final = 0.0005
+_PAUSE_PER_WATCH: Final = 0.0001
+"""Seconds, for the work that is not measured: beginning a round, and waking each of its watches."""
+_PAUSE_PER_RESULT: Final = 0.003
 """About 20 times as long as it takes to send a result and receive the next request."""
 _PAUSE_FACTOR: Final = 9
 """Rerunning the queries of watches takes at most a tenth of the time."""
@@ -116,7 +119,7 @@ class Queries:
             finally:
                 self._unchanged.discard(turn)
                 self._due.discard(turn)
-            if self._next_round > (started := monotonic()) + _MAX_PAUSE:
+            if self._next_round > (started := time.monotonic()) + _MAX_PAUSE:
                 waiting = self._due
                 continue
             if self._result_bytes > MAX_RESULT_BYTES:
@@ -125,9 +128,9 @@ class Queries:
                 result = self._results[data] = self._run(query)
                 self._result_bytes += len(result)
             is_new = digest_of(result) != seen
-            self._next_round += _PAUSE_FACTOR * (monotonic() - started)
+            self._next_round += _PAUSE_PER_WATCH + _PAUSE_FACTOR * (time.monotonic() - started)
             if is_new:
-                self._next_round += _INTERVAL_PER_WATCH
+                self._next_round += _PAUSE_PER_RESULT
                 return result
             waiting = self._unchanged
             del result  # No `Budget` counts it.
@@ -141,15 +144,15 @@ class Queries:
 
     def _schedule(self) -> None:
         if self._due and self._timer is None:
-            delay = self._next_round - monotonic()
+            delay = self._next_round - time.monotonic()
             self._timer = asyncio.get_running_loop().call_later(delay, self._begin_round)
 
     def _begin_round(self) -> None:
         self._timer = None
-        if monotonic() < self._next_round:  # The latest round has taken longer than expected.
+        if time.monotonic() < self._next_round:  # The latest round has taken longer than expected.
             self._schedule()
             return
-        self._next_round = monotonic() + _MIN_INTERVAL
+        self._next_round = max(self._next_round, time.monotonic() - _MAX_CREDIT) + _PAUSE_PER_ROUND
         self._results.clear()
         for turn in self._due:
             if not turn.done():

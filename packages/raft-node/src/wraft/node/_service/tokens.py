@@ -278,12 +278,12 @@ def _limit(timeout: float | None) -> float:
 def _check(rights: Rights, name: str, expires: float | None) -> None:
     check_type("rights", rights, Rights, "a Rights")
     try:
-        # Every member must be able to decode it. This also catches "jobs/" for ("jobs/",).
+        # Every member must be able to decode it.
         MsgpackDecoder(Rights).decode(_encode(rights))
     except (TypeError, msgspec.DecodeError) as error:
         raise InvalidConfig(f"rights is invalid: {error}") from error
     if rights == Rights():
-        raise InvalidConfig("the token would have no rights: grant read, write, propose or admin")
+        raise InvalidConfig("the token would have no rights: grant read, propose or admin")
     check_type("name", name, str, "a string")
     if len(name) > _MAX_NAME or not name.isprintable():
         raise InvalidConfig(f"name must be one line of at most {_MAX_NAME} characters")
