@@ -21,7 +21,7 @@ from benchmarks.servers.system import (
 )
 from benchmarks.servers.wire import Failed, Load, LoadResult
 from tools.harness.repository import ROOT
-from wraft.coordination import Cluster, Coordination, Put
+from wraft.coordination import Cluster, Coordination
 from wraft.core import Role, Status
 from wraft.node import Client
 from wraft.node._client.command_connection import CommandConnection
@@ -36,7 +36,7 @@ CHANGING: Final = "100 changing watches"
 BASELINES: Final = {CUSTOM: CLIENT, IDLE: CUSTOM, CHANGING: CUSTOM}
 
 QUOTA: Final = "1GiB"
-"""The largest one: 500,000 keys are a little more than the default."""
+"""The largest one: 500,000 keys are more than the default."""
 
 # The arguments differ, because a member runs equal queries only once.
 _WATCHED: Final[dict[str, Sequence[Any]]] = {
@@ -96,9 +96,9 @@ class Servers:
             yield Cluster(client)
 
     async def fill(self, numbers: range, leader: int) -> None:
-        """Put these keys of `stored_items`, in one transaction."""
+        """Put these keys of `stored_items`, concurrently."""
         async with self._connect(leader) as cluster:
-            await cluster.transaction(*(Put(*pair) for pair in stored_items(numbers)))
+            await asyncio.gather(*(cluster.put(*pair) for pair in stored_items(numbers)))
 
     async def run(self, load: Load, leader: int) -> LoadResult:
         """Send a load to the leader."""
@@ -196,9 +196,7 @@ async def servers(name: str, data: Path, *, patient: bool = True) -> AsyncIterat
 
         await wait_until(initialize)
         await _output("wait", "--data", first, "--timeout", str(TIMEOUT))
-        # As in the tutorial, the token covers only some prefixes, so each key is checked.
-        rights = ("--write", "key", "--write", "old") if name == CLIENT else ("--propose",)
-        token = await _output("token", "create", "--data", first, *rights)
+        token = await _output("token", "create", "--data", first, "--propose")
         yield Servers(name, members, data, addresses, token)
 
 

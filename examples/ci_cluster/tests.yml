@@ -25,7 +25,7 @@ jobs:
               --listen :740$n --join "$CLUSTER" > member$n.log 2>&1 &
           done
           wraft init --data member1
-          wraft token create --data member1 --write seats/ --out shop.token
+          wraft token create --data member1 --propose --out shop.token
       - name: Test
         run: pytest
       - if: failure()

@@ -9,7 +9,7 @@ from urllib.request import urlopen
 
 from flask import Flask
 
-from wraft.coordination import BlockingCluster, Coordination, Holds, Put
+from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client
 
 SUPPLIER = os.environ.get("SUPPLIER", "data:,4.50")
@@ -38,11 +38,12 @@ def fetch_price() -> str:
 
     If the worker that holds the lock dies, another one takes over after 10 seconds.
     """
-    with cluster.lock("price") as lock:
+    with cluster.lock("price"):
         price = cluster.get("price")  # Another worker may have set it while this one waited.
         if price is None:
             with urlopen(SUPPLIER) as answer:
                 price = answer.read().decode()
-            # The fencing token stops a worker that lost the lock from overwriting a newer price.
-            cluster.transaction(Holds(lock.name, lock.token), Put("price", price, ttl=3600))
+            # Revision 0 requires that the key is still absent, so a worker that has lost the lock
+            # cannot overwrite a newer price.
+            cluster.put("price", price, revision=0, ttl=3600)
         return price

@@ -18,6 +18,7 @@ PACKAGES = (
     "wraft.core",
     "wraft.coordination",
     "wraft.node",
+    "wraft.node.cli",
     "wraft.node.testing",
     "wraft.transport.common",
     "wraft.transport.keeper",

@@ -78,7 +78,8 @@ def test_workers_share_a_setting_and_one_of_them_asks_the_supplier(tmp_path: Pat
         prices = [requests.submit(price, web) for _ in range(3)]
         wait_until(lambda: server.requests == 1)
         with Client(Coordination, data_directory=tmp_path / "build/member1") as client:
-            (holder,) = BlockingCluster(client).holders("price")
+            holder = BlockingCluster(client).holder("price")
+        assert holder is not None
         os.kill(int(holder.owner.rpartition(":")[2]), signal.SIGKILL)
         server.first_worker_died.set()
 

@@ -16,7 +16,6 @@ import pytest
 from tests.headless.counter import Counter
 from tests.headless.processes import open_files
 from tests.waiting import wait_until
-from wraft.coordination import BlockingCluster, Coordination
 from wraft.node import Client, NotConnected
 
 warnings.filterwarnings("ignore", "This process .* is multi-threaded")
@@ -111,11 +110,6 @@ def abandoned_watches() -> None:
         next(watch)
         interrupt(client, watch)
         assert counter.propose(Counter.add()) == next(watch)
-    with Client(Coordination, *os.environ["KEYS"].split(), timeout=60) as other:
-        keys = BlockingCluster(other)
-        changes = keys.watch("watched")
-        interrupt(other, changes)
-        assert keys.put("watched", "") == next(changes).revision
 
 
 def failed_first_connection() -> None:

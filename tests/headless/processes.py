@@ -218,6 +218,12 @@ class MemberProcess:
         return status
 
     @property
+    def local_values(self) -> dict[str, str]:
+        """The keys and values that this member has applied, without asking a leader."""
+        values: dict[str, str] = json.loads(self.run("state", "--local"))["values"]
+        return values
+
+    @property
     def node_id(self) -> str:
         return str(json.loads((self.directory / "member.json").read_text())["node_id"])
 
@@ -265,7 +271,7 @@ class Cluster:
         """A file with a token that has all rights. The first use creates it, and needs a leader."""
         file = self.directory / "client.token"
         if not file.exists():
-            rights = ("--write-all", "--propose", "--admin")
+            rights = ("--read", "--propose", "--admin")
             self.running[0].run("token create", *rights, "--out", file, "--timeout", str(TIMEOUT))
         return file
 

@@ -36,7 +36,7 @@ def test_an_admin_saves_a_large_state_without_keys_and_restores_it(
 
     asyncio.run(fill())
     reader = tmp_path / "reader.token"
-    member.run("token create", "--write-all", "--propose", "--out", reader)
+    member.run("token create", "--propose", "--out", reader)
     command = ("backup", file, "--server", cluster.address_of(cluster.running[1]), "--token-file")
     assert wraft(*command, reader).code == ExitCode.PERMISSION_DENIED
     assert not file.exists()

@@ -31,7 +31,7 @@ async def test_a_lock_is_kept_when_its_member_is_stopped(
     ):
         leader.signal(signal.SIGSTOP)
         try:
-            assert await Keys(client).add("while stopped") == 1
+            await Keys(client).put("while stopped", "once", revision=0)
         finally:
             leader.signal(signal.SIGCONT)
         assert lock.is_held

@@ -60,7 +60,7 @@ def test_a_member_that_was_restored_from_a_backup_rejoins_as_a_new_one(
     before, backup = member.node_id, tmp_path / "backup"
     copy_data(member, backup)
     leader.run("put", "colour", "blue")
-    wait_until(lambda: member.call("get", "colour", "--local").out == "blue\n")
+    wait_until(lambda: member.local_values.get("colour") == "blue")
     member.run("put", "size", "big")
     member.kill()
     shutil.rmtree(member.directory)

@@ -59,7 +59,7 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: C
     (broken.directory / "hangs").unlink()
     wait_until(lambda: broken.call("status").code == ExitCode.DONE)
     assert get(ports[broken], "/readyz") == (200, "ok\n")
-    assert broken.run("get", "colour", "--local") == "red\n"
+    assert broken.local_values["colour"] == "red"
 
 
 def test_writes_continue_whichever_follower_has_a_hanging_disk(new_cluster: Cluster) -> None:

@@ -50,9 +50,13 @@ def counting(client: Client[Coordination]) -> Iterator[list[int]]:
     stopped = Event()
 
     def write() -> None:
+        cluster, revision = BlockingCluster(client), 0
         with client:
             while not stopped.wait(0.005):
-                counts.append(BlockingCluster(client).add("count"))
+                count = len(counts) + 1
+                # This raises Conflict if a write is lost or repeated.
+                revision = cluster.put("count", str(count), revision=revision)
+                counts.append(count)
 
     with ThreadPoolExecutor(1) as thread:
         writer = thread.submit(write)
@@ -61,7 +65,6 @@ def counting(client: Client[Coordination]) -> Iterator[list[int]]:
         finally:
             stopped.set()
             writer.result()
-    assert counts == list(range(1, len(counts) + 1))
 
 
 def wait_for_more(counts: list[int]) -> None:
@@ -133,7 +136,7 @@ def test_a_thief_in_the_cluster_does_not_receive_the_new_key(new_cluster: Cluste
     restart(a, both)
     thief = new_cluster.member("thief", "--target-size", "1")
     thief.start()
-    a.run("token create", "--name", "app", "--read", "a/", "--out", new.with_name("app.token"))
+    a.run("token create", "--name", "app", "--read", "--out", new.with_name("app.token"))
     a.run("put", "colour", "crimson")
     assert thief.run("get", "colour") == "crimson\n"
     thief.stop()

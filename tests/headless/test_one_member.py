@@ -51,22 +51,23 @@ def test_a_snapshot_replaces_the_journal(new_cluster: Cluster) -> None:
     member.kill()
     member.start()
     assert member.status["log"]["snapshot_index"] == index
-    assert len(json.loads(member.run("state"))["store"]["entries"]) == 3
+    assert len(json.loads(member.run("state"))["values"]) == 3
 
 
 def test_without_a_cluster_only_the_local_state_can_be_read(new_cluster: Cluster) -> None:
     member = new_cluster.member("a", "--log-level", "debug")
     member.start()
-    for command in ("put k v", "get k", "get k --local", "state"):
+    for command in ("put k v", "get k", "state"):
         refused = member.call_briefly(f"{command} --json", 0.2)
         assert refused.code == ExitCode.NO_LEADER
         assert json.loads(refused.error)["error"] == "NoLeader"
     assert json.loads(member.run("state", "--local"))["revision"] == 0
     assert member.call("wait", "--timeout", "0.1").code == ExitCode.NO_LEADER
 
+    put = json.dumps({"type": "put", "key": "k", "value": "v"})
     arguments = ["--timeout", str(TIMEOUT), "--data", str(member.directory)]
     client = subprocess.Popen(
-        [sys.executable, "-m", "wraft", "propose", '["put", "k", "v"]', *arguments],
+        [sys.executable, "-m", "wraft", "propose", put, *arguments],
         stderr=subprocess.PIPE,
         text=True,
     )

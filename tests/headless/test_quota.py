@@ -11,7 +11,7 @@ import pytest
 from tests.headless.processes import Cluster, wraft_process
 from tests.waiting import wait_until
 from wraft.coordination import Cluster as Keys
-from wraft.coordination import Coordination, Put
+from wraft.coordination import Coordination
 from wraft.core.errors import QuotaExceeded
 from wraft.node import Client
 
@@ -58,7 +58,7 @@ async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> Non
 
         async def write(first: int) -> None:
             keys = range(first, first + 200)
-            await cluster.transaction(*(Put(f"key {key:07}", "x" * 500) for key in keys))
+            await asyncio.gather(*(cluster.put(f"key {key:07}", "x" * 500) for key in keys))
 
         with pytest.raises(QuotaExceeded):  # noqa: PT012 - any of the writes
             for first in range(0, 200_000, 200):

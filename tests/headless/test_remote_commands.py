@@ -30,23 +30,18 @@ def test_all_commands_need_only_an_address_and_a_token(cluster: Cluster) -> None
     assert "there is no member 0000000000000000" in unknown.error
 
 
-def test_get_lists_a_prefix_for_scripts_within_the_rights_of_a_token(
-    cluster: Cluster, tmp_path: Path
-) -> None:
+def test_get_lists_a_prefix_for_scripts(cluster: Cluster, tmp_path: Path) -> None:
     member, file = cluster.running[0], tmp_path / "reader.token"
     values = {"app/a b": "", "app/b\t": "one\napp/forged\tC:\\new\r"}
     for key, value in (*reversed(values.items()), ("apple", "secret")):
         member.run("put", key, value)
-    member.run("token create", "--read", "app/", "--out", file)
+    member.run("token create", "--read", "--out", file)
     get = ("get", "--server", cluster.address_of(member), "--token-file", file, "--prefix")
     lines = "app/a b\t\n" + r"app/b\t" + "\t" + r"one\napp/forged\tC:\\new\r" + "\n"
-    assert wraft(*get, "app/") == wraft(*get, "app/", "--local") == Result(0, lines, "")
+    assert wraft(*get, "app/") == Result(0, lines, "")
     found = json.loads(wraft(*get, "app/", "--json").out)
     assert {entry["key"]: entry["value"] for entry in found["entries"]} == values
-    assert found["revision"] > max(entry["revision"] for entry in found["entries"])
     assert wraft(*get, "app/none") == Result(0, "", "")
-    for wider in "app", "":
-        assert wraft(*get, wider)[:2] == (ExitCode.PERMISSION_DENIED, "")
 
 
 def test_a_wrong_key_token_or_address_is_named(cluster: Cluster) -> None:
@@ -77,7 +72,7 @@ def test_a_token_is_created_listed_and_revoked(cluster: Cluster, tmp_path: Path)
     one, other, _ = cluster.running
     file = tmp_path / "deploy.token"
     operator = ("--server", cluster.address_of(one), "--key-file", cluster.key_file)
-    rights = ("--read", "config/", "--write", "jobs/", "--admin")
+    rights = ("--read", "--propose", "--admin")
     options = ("--name", "deploy", "--expires", "30d", "--out", file, "--json")
     token_id = json.loads(wraft("token", "create", *rights, *options, *operator).out)["id"]
     assert file.stat().st_mode & 0o777 == 0o600
@@ -95,8 +90,7 @@ def test_a_token_is_created_listed_and_revoked(cluster: Cluster, tmp_path: Path)
         refused = wraft(*command, *holder)
         assert refused.code == ExitCode.FAILED
         assert f"the token {token_id} was revoked" in refused.error
-    one.run("token create", "--read", "\x1b[2K\rhidden")
-    assert "\\x1b[2K\\rhidden" in one.run("token list")
+    assert "one line" in one.call("token create", "--read", "--name", "\x1b[2K\rhidden").error
     secret = file.read_text().strip().rpartition("_")[2]
     for member in cluster.running:
         assert secret not in member.log

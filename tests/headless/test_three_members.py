@@ -22,7 +22,7 @@ def test_values_are_replicated_to_every_member(cluster: Cluster) -> None:
     entry = {"key": "colour", "value": "blue", **changed}
     assert json.loads(a.run("get", "colour", "--json")) == entry
     assert json.loads(b.run("state"))["revision"] == changed["revision"]
-    wait_until(lambda: c.call("get", "colour", "--local").out == "blue\n")
+    wait_until(lambda: c.local_values.get("colour") == "blue")
     b.run("delete", "colour")
     missing = a.call("get", "colour")
     assert (missing.code, missing.out) == (ExitCode.NO_SUCH_KEY, "")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 import pytest
@@ -53,14 +52,11 @@ def test_the_members_of_the_other_cluster_save_their_data_and_join(
     assert other.status["cluster"] in report
     assert "wraft state --local > saved.json" in report
 
-    assert json.loads(other.run("state", "--local"))["store"]["entries"].keys() == {
-        "colour",
-        "size",
-    }
+    assert other.local_values.keys() == {"colour", "size"}
     other.stop()
     other.directory.rename(new_cluster.directory / "given-up")
     other.start()
-    wait_until(lambda: other.call("get", "colour", "--local").out == "red\n")
+    wait_until(lambda: other.local_values.get("colour") == "red")
     assert other.node_id != before
     wait_until(lambda: other.node_id in one.status["learners"])
     assert one.status["peers"]["other_clusters"] == {}

@@ -21,8 +21,10 @@ if os.environ["USED_AT_IMPORT"]:
 
 @app.get("/")
 def count() -> list[int]:
-    with keys.semaphore("requests", 100):
-        counts = [counter.propose(Counter.add()), keys.add("count")]
+    counts = [counter.propose(Counter.add())]
+    with keys.lock("count"):
+        counts.append(int(keys.get("count") or 0) + 1)
+        keys.put("count", str(counts[-1]))
     assert next(counter.watch(Counter.value)) >= counts[0]
     # Django refuses to use its database in a thread that has an event loop.
     assert asyncio._get_running_loop() is None

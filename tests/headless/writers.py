@@ -12,7 +12,7 @@ import msgspec
 
 from tests.headless.processes import MemberProcess
 from tests.waiting import wait_until
-from wraft.coordination import Put
+from wraft.coordination import Coordination
 from wraft.node._client.command_connection import call_member
 from wraft.node._errors import RequestFailed
 from wraft.node._member.requests import Propose
@@ -53,7 +53,7 @@ class Writers:
             number += 1
             member = self._members[number % len(self._members)]
             try:
-                command = msgspec.json.encode(Put(f"{name}{number}", "x" * 100))
+                command = msgspec.json.encode(Coordination.put(f"{name}{number}", "x" * 100))
                 call_member(LocalConnector(member.directory), Propose(command, 2.0))
                 self.acknowledged.append(f"{name}{number}")
             except RequestFailed:
@@ -73,6 +73,6 @@ def writing(members: list[MemberProcess]) -> Iterator[Writers]:
     finally:
         writers.stop()
     for member in members:
-        store = json.loads(member.run("state"))["store"]
-        lost = set(writers.acknowledged) - store["entries"].keys()
+        values = json.loads(member.run("state"))["values"]
+        lost = set(writers.acknowledged) - values.keys()
         assert not lost, f"lost {sorted(lost)} of {len(writers.acknowledged)} writes"

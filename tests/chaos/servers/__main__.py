@@ -55,7 +55,7 @@ async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], N
             for program in (*WRITERS, *READERS):
                 client = Client(Coordination, servers.cluster.addresses, token)
                 await stack.enter_async_context(client)
-                running.append(tasks.create_task(program(Cluster(client), seen)))
+                running.append(tasks.create_task(program(client, seen)))
             await asyncio.to_thread(inject)
             seen.is_writing = False
             await asyncio.wait_for(asyncio.gather(*running[: len(WRITERS)]), TIMEOUT)
@@ -84,9 +84,8 @@ async def _check_end(servers: Servers, seen: Observations) -> None:
         for member in servers.members:
             async with Client(Coordination, data_directory=member.directory) as client:
                 stored = await Cluster(client).entries(COUNTERS)
-            values = {entry.key: entry.value for entry in stored.entries}
-            if seen.watched != values:
-                found.append(f"the watch has {seen.watched}, and {member.directory.name} {values}")
+            if seen.watched != stored:
+                found.append(f"the watch has {seen.watched}, and {member.directory.name} {stored}")
         return found
 
     found = ["a member does not answer"]

@@ -9,11 +9,12 @@ from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from wraft.coordination import Cluster, Compacted, LeaseLost, Lock
+from wraft.coordination import Cluster, Conflict, Coordination, Entry, Lock, LockLost
 from wraft.core import NoLeader, OutcomeUnknown
+from wraft.node import Client
 from wraft.testing.linearizability import Recorder
 
-EXPECTED = (NoLeader, OutcomeUnknown, LeaseLost)
+EXPECTED = (NoLeader, OutcomeUnknown, LockLost)
 """What a call may raise during a fault. Any other error fails the run."""
 COUNTERS = "counters/"
 _PAUSE = 0.05
@@ -29,7 +30,9 @@ class Observations:
     )
     is_writing: bool = True
     history: Recorder[int, int] = field(default_factory=Recorder)
-    watched: dict[str, str] = field(default_factory=dict)
+    revision: int = 0
+    """The highest revision that a write has returned."""
+    watched: list[Entry] = field(default_factory=list)
     token: int = 0
     holder: tuple[int, Lock] | None = None
     """The last holder of the lock, with the number of restores before it."""
@@ -42,51 +45,55 @@ class Observations:
         return name.endswith(f"@{self.restores}")
 
 
-async def count(cluster: Cluster, seen: Observations) -> None:
-    """Add to counters and read them. The history must be linearizable."""
-    name = f"client-{id(cluster)}"
-    for number in itertools.count():
-        if not seen.is_writing:
+async def count(client: Client[Coordination], seen: Observations) -> None:
+    """Read counters and increment them by compare-and-swap. The history must be linearizable."""
+    cluster, name = Cluster(client), f"client-{id(client)}"
+
+    async def read(key: str) -> Entry:
+        call = seen.history.called(name, key, 0)
+        entry = await cluster.entry(key)
+        if seen.is_current(key):
+            seen.history.returned(call, int(entry.value or 0))
+        return entry
+
+    async def increment(entry: Entry) -> None:
+        key, value, before = entry.key, int(entry.value or 0) + 1, seen.revision
+        call = seen.history.called(name, key, 1)
+        try:
+            revision = await cluster.put(key, str(value), revision=entry.revision)
+        except Conflict:
+            if seen.is_current(key):  # Otherwise the old cluster may have applied it.
+                seen.history.refused(call)
             return
-        key, amount = f"{COUNTERS}{number % 3}@{seen.restores}", random.randrange(2)
-        call = seen.history.called(name, key, amount)
+        assert revision > before, f"the revision went from {before} to {revision}"
+        seen.revision = max(seen.revision, revision)
+        if seen.is_current(key):
+            seen.history.returned(call, value)
+            seen.progress["counters"] += 1
+
+    while seen.is_writing:
         with suppress(*EXPECTED):
-            value = await cluster.add(key) if amount else int(await cluster.get(key) or 0)
-            if seen.is_current(key):
-                seen.history.returned(call, value)
-                seen.progress["counters"] += 1
+            await increment(await read(f"{COUNTERS}{random.randrange(3)}@{seen.restores}"))
         await asyncio.sleep(_PAUSE)
 
 
-async def watch(cluster: Cluster, seen: Observations) -> None:
-    """Each change arrives once and in order: so each counter grows by one, until `Compacted`."""
-    revision = 0
-    while True:
-        try:
-            found = await cluster.entries(COUNTERS)
-        except EXPECTED:
-            continue
-        assert found.revision >= revision, f"the revision went from {revision} to {found.revision}"
-        seen.watched = {entry.key: entry.value or "" for entry in found.entries}
-        revision = found.revision
-        changes = cluster.watch(COUNTERS, after=revision)
-        with suppress(Compacted):
-            while True:
-                with suppress(*EXPECTED):
-                    change = await anext(changes)
-                    before = int(seen.watched.get(change.key, 0))
-                    assert change.revision > revision, f"{change} after revision {revision}"
-                    assert change.value == str(before + 1), f"{change} after the value {before}"
-                    seen.watched[change.key], revision = change.value, change.revision
-                    seen.progress["watch"] += 1
+async def watch(client: Client[Coordination], seen: Observations) -> None:
+    """A watch outlasts every fault, and only a restore takes it back to an earlier state."""
+    async for entries in client.watch(Coordination.entries(COUNTERS)):
+        counts = {entry.key: int(entry.value or 0) for entry in entries}
+        for old in seen.watched:
+            if seen.is_current(old.key):
+                assert counts.get(old.key, 0) >= int(old.value or 0), f"{counts} after {old}"
+        seen.watched = entries
+        seen.progress["watch"] += 1
 
 
-async def lock(cluster: Cluster, seen: Observations) -> None:
+async def lock(client: Client[Coordination], seen: Observations) -> None:
     """One program at a time has a lock, and tokens only grow, also over a restore."""
     while seen.is_writing:
         restores = seen.restores
         with suppress(*EXPECTED):
-            async with cluster.lock("job") as held:
+            async with Cluster(client).lock("job") as held:
                 if held.is_held and restores == seen.restores:
                     assert held.token > seen.token, f"token {held.token} after {seen.token}"
                     if seen.holder is not None and seen.holder[0] == restores:
@@ -96,22 +103,22 @@ async def lock(cluster: Cluster, seen: Observations) -> None:
                     await asyncio.sleep(4 * _PAUSE)
 
 
-async def produce(cluster: Cluster, seen: Observations) -> None:
+async def produce(client: Client[Coordination], seen: Observations) -> None:
     """Put items into a queue. Each must be taken in the end."""
     numbers = itertools.count()
     while seen.is_writing:
         item = f"{next(numbers)}@{seen.restores}"
         with suppress(*EXPECTED):
-            await cluster.queue("work").put(item)
+            await Cluster(client).queue("work").put(item)
             seen.queued.add(item)
         await asyncio.sleep(4 * _PAUSE)
 
 
-async def consume(cluster: Cluster, seen: Observations) -> None:
+async def consume(client: Client[Coordination], seen: Observations) -> None:
     """An item whose block has ended without an error never comes again."""
     while True:
         with suppress(*EXPECTED):
-            async with cluster.queue("work").take() as item:
+            async with Cluster(client).queue("work").take() as item:
                 is_repeated = item.value in seen.finished and seen.is_current(item.value)
                 assert not is_repeated, f"the finished item {item.value} came again"
                 seen.taken.add(item.value)
@@ -119,7 +126,7 @@ async def consume(cluster: Cluster, seen: Observations) -> None:
             seen.progress["queue"] += 1
 
 
-Program = Callable[[Cluster, Observations], Coroutine[None, None, None]]
+Program = Callable[[Client[Coordination], Observations], Coroutine[None, None, None]]
 WRITERS: tuple[Program, ...] = (count, count, lock, lock, produce)
 """These end when `is_writing` is false."""
 READERS: tuple[Program, ...] = (watch, consume)
