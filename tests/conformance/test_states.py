@@ -3,11 +3,10 @@
 from collections.abc import Sequence
 
 from bench.state import KEYS, MAX_VALUE, BenchState
+from tests.keyvalue import KeyValue
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.coordination import Coordination
-from wraft.coordination._state import commands
 from wraft.core import Call
-from wraft.core.keyvalue import KeyValue
 from wraft.testing.conformance import StateConformance
 
 
@@ -75,34 +74,25 @@ class TestCoordination(StateConformance):
     def make(self) -> Coordination:
         return Coordination()
 
-    def commands(self) -> Sequence[commands.Command]:
+    def commands(self) -> Sequence[Call[Coordination, object]]:
         return [
-            commands.Put("a", "1"),
-            commands.Put("a", "2", revision=0),
-            commands.Put("é€😀", "\0", ttl=5.0),
-            commands.Delete("a", revision=7),
-            commands.Transaction((commands.Check("a", 1), commands.Put("b", "3"))),
-            commands.Transaction((commands.Put("b", "4", ttl=1.0),)),
-            commands.Add("n", 2**40),
-            commands.Add("b"),
-            commands.Add("a"),
-            commands.Grant(10.0),
-            commands.Grant(-1.0),
-            commands.Renew(7),
-            commands.Put("c", "5", lease=7),
-            commands.Acquire("lock", 7, 1, owner="x"),
-            commands.Acquire("lock", 7, 2),
-            commands.Acquire("lock", 99, 2),
-            commands.Push("queue", "item"),
-            commands.Push("queue", "item"),
-            commands.Take("queue", 7, 3),
-            commands.Take("queue", 7, 4),
-            commands.Take("queue", 7, 5),
-            commands.Finish("queue", 7, 4, done=False),
-            commands.Release("lock", 7, 1),
-            commands.Release("lock", 7, 7),
-            commands.Expire(7, 0),
-            commands.Expire(7, 1),
-            commands.Revoke(7),
-            commands.Delete("a"),
+            Coordination.put("a", "1"),
+            Coordination.put("a", "2", revision=0),
+            Coordination.put("é€😀", "\0", ttl=5.0),
+            Coordination.put("b", "3", ttl=-1.0),
+            Coordination.delete("a", revision=7),
+            Coordination.claim("1", "lock", "lock", ttl=10.0, owner="x"),
+            Coordination.claim("2", "lock", "lock", ttl=10.0),
+            Coordination.renew("1"),
+            Coordination.enqueue("queue", "first"),
+            Coordination.enqueue("queue", "second"),
+            Coordination.claim("3", "queue", "queue", ttl=10.0),
+            Coordination.claim("4", "queue", "queue", ttl=10.0),
+            Coordination.claim("5", "queue", "queue", ttl=10.0),
+            Coordination.finish("3"),
+            Coordination.release("4"),
+            Coordination.release("1"),
+            Coordination.release("unknown"),
+            Coordination.delete("a"),
+            Coordination.delete_prefix("é"),
         ]

@@ -38,8 +38,6 @@ def test_the_program_of_the_readme_uses_a_running_cluster(
 
     remote = "--server", new_cluster.address_of(member), "--token-file", token
     assert wraft("get", "config/colour", *remote).out == "red\n"
-    beyond = "get a", "put a 1", "delete --prefix config", "watch", "state", "members list"
-    for command in beyond:
-        refused = wraft(*command.split(), *remote)
-        assert refused.code == ExitCode.PERMISSION_DENIED, refused
-        assert refused.error.startswith("wraft: this token may not"), refused
+    refused = wraft("members", "list", *remote)
+    assert refused.code == ExitCode.PERMISSION_DENIED, refused
+    assert refused.error.startswith("wraft: this token may not"), refused

@@ -26,13 +26,11 @@ LEFT_OUT = (
 ARGUMENTS = (
     *("-q", "-p", "no:faulthandler", "-o", "cache_dir=build/pyodide-cache"),
     "--timeout=0",  # It has neither signals nor threads. The calling test has a timeout.
-    "--ignore=tests/unit/coordination/test_entry_point.py",  # wraft.node needs processes.
     *("-k", " and ".join(f"not {name}" for name in LEFT_OUT)),
 )
 
 UNITS = "tests/unit/core"
 KIT = "tests/unit/testing"
-COORDINATION = "tests/unit/coordination"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"
 AUTHENTICATION = "tests/unit/transport/webrtc/signalling/test_authentication.py"

@@ -8,7 +8,6 @@ import pytest
 from tests.pyodide.inside import (
     ARGUMENTS,
     AUTHENTICATION,
-    COORDINATION,
     KIT,
     NESTING,
     PACKAGES,
@@ -23,7 +22,7 @@ from tools.in_pyodide import command
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     "paths, at_least",
-    [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, COORDINATION, NESTING], 100)],
+    [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, NESTING], 100)],
     ids=["units", "others"],
 )
 def test_the_tests_of_the_core_pass(paths: list[str], at_least: int) -> None:

@@ -8,9 +8,10 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
+from msgspec import Struct
 
-from wraft.coordination import Coordination
-from wraft.core import RaftError
+from tests.keyvalue import KeyValue
+from wraft.core import Context, RaftError
 from wraft.core._state_machine.sessions import decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import SchemaMismatch
@@ -18,7 +19,6 @@ from wraft.core._wire import decoding as msgpack_decoding
 from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core._wire.messages import StateVersions, decode_versions
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.keyvalue import KeyValue
 from wraft.transport.common import _decoding as json_decoding
 from wraft.transport.common.unstable import framing
 from wraft.transport.webrtc._mqtt import room
@@ -47,6 +47,15 @@ def map_with(levels: int) -> bytes:
 
 NOTHING, ZERO, NO_TEXT = b"\x90", b"\x00", b"\xa0"
 
+
+class Renew(Struct, tag="renew", array_like=True):
+    lease: int
+
+
+class Leases(Struct):
+    def apply(self, command: Renew, context: Context) -> None: ...
+
+
 DECODERS: dict[str, Callable[[int], object]] = {
     "frame of an introducer": lambda levels: frames.decode(
         json_with(levels, f'"type":"joined","member":"{MEMBER}"')
@@ -58,13 +67,12 @@ DECODERS: dict[str, Callable[[int], object]] = {
     "batch": lambda levels: decode_session_commands(
         array_with(levels, NO_TEXT, ZERO, ZERO, NOTHING, ZERO)
     ),
-    "command": lambda levels: StateMachine(Coordination()).decode_command(
+    "command": lambda levels: StateMachine(Leases()).decode_command(
         array_with(levels, b"\xa5renew", ZERO)
     ),
     "snapshot": lambda levels: StateMachine(KeyValue()).restore(
         array_with(levels, b"\x80", b"\xc4\x01\x80")
     ),
-    "snapshot of Coordination": lambda levels: Coordination().restore(map_with(levels)),
 }
 
 

@@ -14,9 +14,9 @@ from typing import assert_type
 import pytest
 from msgspec import Struct
 
-from wraft.coordination import Cluster, Coordination, Put
+from tests.keyvalue import KeyValue
+from wraft.coordination import Cluster, Coordination
 from wraft.core import Context, Node, RaftError, command, query
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.node import Client, Member
 from wraft.node.testing import MakeCluster
@@ -81,10 +81,20 @@ async def with_commands(room: Room[Tickets], raft_cluster: MakeCluster) -> None:
     await room.propose(foreign)  # type: ignore[arg-type]
 
 
-async def with_apply(node: Node[Coordination], room: Room[Coordination]) -> None:
+class Put(Struct):
+    key: str
+    value: str
+
+
+class Store(Struct):
+    def apply(self, command: Put, _context: Context) -> int:
+        return len(command.value)
+
+
+async def with_apply(node: Node[Store], room: Room[Store]) -> None:
     assert_type(await node.propose(Put("a", "1")), int)
     assert_type(await room.propose(Put("a", "1")), int)
-    assert_type(Replica(Coordination()).propose(Put("a", "1")), int)
+    assert_type(Replica(Store()).propose(Put("a", "1")), int)
     await node.propose("nonsense")  # type: ignore[call-overload]
 
 

@@ -16,10 +16,7 @@ from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import (
     Cluster,
-    Compacted,
-    Conflict,
     Coordination,
-    Holds,
     LockLost,
 )
 from wraft.core import Node
@@ -118,22 +115,18 @@ async def test_running_programs_are_told() -> None:
         await earlier.release()
         await later.acquire()
         revision = await cluster.put("colour", "blue")
-        watching = asyncio.ensure_future(anext(cluster.watch("colour", after=revision)))
+        waiting = asyncio.create_task(cluster.lock("l").acquire())
+        await eventually(lambda: len(old.state.locks["l"]) == 2)
         async with node_of(await restored(backup)) as new:
             move(new)
-            with pytest.raises(Compacted, match=r"from a backup.*read the entries again"):
-                await asyncio.wait_for(watching, 10)
+            assert await asyncio.wait_for(waiting, 5) > later.token
             found = await cluster.entries()
-            assert [(entry.key, entry.value) for entry in found.entries] == [("colour", "red")]
-            for lock in earlier, later:
-                with pytest.raises(Conflict):
-                    await cluster.transaction(Holds("l", lock.token))
+            assert [(entry.key, entry.value) for entry in found] == [("colour", "red")]
             for claim in later, item:
                 with pytest.raises(LockLost):
                     await claim.release()
-            assert await cluster.queue("mail").take().acquire() == "a"
+            assert await cluster.queue("mail").take(wait=False).acquire() == "a"
             assert await cluster.put("colour", "green") > revision
-            assert (await anext(cluster.watch(after=found.revision))).value == "green"
 
 
 async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:

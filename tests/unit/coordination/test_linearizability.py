@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 from random import Random
 
 from tests.unit.coordination.client.members import Members, three
@@ -21,7 +22,9 @@ async def read(cluster: Cluster, key: str) -> int:
 
 
 async def add(cluster: Cluster, key: str) -> int:
-    return await cluster.add(key)
+    while True:
+        with suppress(Conflict):
+            return await compare_and_set(cluster, key)
 
 
 async def compare_and_set(cluster: Cluster, key: str) -> int:

@@ -8,14 +8,11 @@ from typing import Any
 
 import msgspec
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
-from tests.unit.coordination.state.rules import State
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Coordination, Delete, Put
-from wraft.coordination._state import commands, sizes
+from wraft.coordination import Cluster, Coordination
+from wraft.coordination._state import MAX_DELETED
 from wraft.core import Node
 from wraft.core.errors import QuotaExceeded
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -55,23 +52,22 @@ async def test_a_full_state_refuses_only_growth() -> None:
         await cluster.put("a", "11")
         await cluster.queue("jobs").put("job")
         await fill(node, cluster)
-        before = node.state.snapshot()
+        before = msgspec.msgpack.encode(node.state)
         for refused in (
             cluster.put("a", "111"),
             cluster.put("a", "éé"),
-            cluster.add("new"),
+            cluster.put("new", ""),
             cluster.queue("jobs").put("job"),
-            cluster.transaction(Delete("a"), Delete("a"), Put("b", "11"), Put("c", "11")),
         ):
             with pytest.raises(QuotaExceeded):
                 await refused
-        assert node.state.snapshot() == before
+        assert msgspec.msgpack.encode(node.state) == before
         await cluster.put("a", "99")
-        assert await cluster.add("a") == 100
-        await cluster.transaction(Delete("a"), Put("b", "100"))
+        assert node.status().quota.refuses_growth
         async with cluster.lock("lock"), cluster.queue("jobs").take() as item:
             assert item.value == "job"
-        assert node.status().quota.refuses_growth
+        await eventually(lambda: not node.state.claims)
+        await fill(node, cluster)  # Removing the item has made room.
         assert await cluster.delete_prefix("fill/") > 10
         await cluster.put("new", "x" * 500)
 
@@ -87,7 +83,7 @@ async def test_the_alarm_comes_once_and_before_the_refusal(
             await cluster.put("a", "x" * size)
             assert node.status().quota.alarm == (size > 8000)
         quota = node.status().quota
-        assert (quota.state_bytes, quota.refuses_growth) == (8133, False)
+        assert (quota.state_bytes, quota.refuses_growth) == (8135, False)
         await fill(node, cluster)
         await cluster.delete("a")
     levels = [record.levelname for record in caplog.records if "KiB of" in record.getMessage()]
@@ -120,55 +116,8 @@ async def test_members_with_different_quotas_decide_alike() -> None:
 async def test_a_prefix_is_deleted_in_parts() -> None:
     async with member(quota=0) as node:
         cluster = Cluster(node)
-        keys = ["a", "b0", *(f"b/{number}" for number in range(2 * commands.MAX_DELETED))]
-        await cluster.transaction(*(Put(key, "", ttl=60) for key in keys))
-        assert await node.propose(commands.DeletePrefix("b/")) == commands.MAX_DELETED
-        assert await cluster.delete_prefix("b/") == commands.MAX_DELETED
-        assert [entry.key for entry in (await cluster.entries()).entries] == ["a", "b0"]
-
-
-def test_leases_and_claims_have_a_reserve_that_ends() -> None:
-    state = State()
-    for _ in range(sizes.RESERVE // sizes.LEASE):
-        assert not state.grows_with(commands.Grant(1.0))
-        state.lease()
-    assert state.grows_with(commands.Acquire("lock", 1, 1))
-    assert not state.grows_with(commands.Renew(1))
-
-
-NAMES, NUMBERS = st.sampled_from(["a", "ab", "é"]), st.integers(1, 2)
-COMMANDS = st.one_of(
-    st.builds(Put, NAMES, NAMES, lease=st.integers(0, 2)),
-    st.builds(Put, NAMES, NAMES, ttl=st.just(5.0)),
-    st.builds(Delete, NAMES),
-    st.builds(commands.DeletePrefix, NAMES),
-    st.builds(commands.Add, st.just("n")),
-    st.builds(commands.Push, NAMES, NAMES),
-    *(st.builds(kind, NUMBERS) for kind in (commands.Renew, commands.Revoke)),
-    *(
-        st.builds(kind, NAMES, NUMBERS, NUMBERS)
-        for kind in (commands.Acquire, commands.Release, commands.Take, commands.Finish)
-    ),
-)
-
-
-@given(st.lists(COMMANDS, max_size=40))
-def test_counted_sizes_and_changed_timers_agree_with_the_state(
-    history: list[commands.Command],
-) -> None:
-    state = State()
-    assert state.changed_timers() is None
-    timers: dict[Any, float | None] = {}
-    for command in (commands.Grant(1.0), commands.Grant(2.0), *history):
-        state.do(command)
-        timers.update(state.changed_timers() or {})
-        assert {key: ttl for key, ttl in timers.items() if ttl} == state.timers()
-    state.do(commands.Revoke(1), commands.Revoke(2), commands.DeletePrefix(""))
-    lease = state.lease()
-    for name, queue in tuple(state.queues.by_name.items()):
-        for _ in range(len(queue.items)):
-            state.do(commands.Take(name, lease, 1), commands.Finish(name, lease, 1))
-    state.do(commands.Revoke(lease))
-    assert state.state_size() == 0
-    state.restore(state.snapshot())
-    assert state.changed_timers() is None
+        keys = ["a", "b0", *(f"b/{number}" for number in range(2 * MAX_DELETED))]
+        await node.propose_many(Coordination.put(key, "", ttl=60) for key in keys)
+        assert await node.propose(Coordination.delete_prefix("b/")) == MAX_DELETED
+        assert await cluster.delete_prefix("b/") == MAX_DELETED
+        assert [entry.key for entry in await cluster.entries()] == ["a", "b0"]

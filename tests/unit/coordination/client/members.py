@@ -65,3 +65,24 @@ async def member(state: Any = None) -> AsyncIterator[Node[Any]]:
     """Start a cluster of one member."""
     async with node_with(state or Coordination(), bootstrap=True) as node:
         yield node
+
+
+_Untyped: Any = object
+
+
+class Proxy(_Untyped):  # type: ignore[misc]
+    """Stands in for a node, so that a subclass can inject faults into one program's calls."""
+
+    def __init__(self, node: Member) -> None:
+        self.node = node
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.node, name)
+
+    async def propose(self, command: Any, /) -> Any:
+        return await self.node.propose(command)
+
+
+def name_of(command: object) -> str:
+    """Return the name of a command's method."""
+    return type(command).__name__

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any, Self, TypeVar
 
 import pytest
 
-from tests.unit.coordination.client.members import member
+from tests.unit.coordination.client.members import Proxy, member
 from tests.waiting import eventually
-from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry
-from wraft.coordination._client.connection import NodeConnection
+from wraft.coordination import BlockingCluster, Cluster, Entry, Holder
 from wraft.core import Node
 
 pytestmark = pytest.mark.real_clock
@@ -30,28 +29,18 @@ async def test_keys() -> None:
         revision = cluster.put("a", "1")
         assert cluster.get("a") == "1"
         assert cluster.entry("a") == Entry("a", "1", revision)
-        assert cluster.add("a", 2) == 3
-        events = cluster.watch("a", after=0)
-        assert [next(events).value, next(events).value] == ["1", "3"]
-        cluster.transaction(Check("a", revision + 1), Delete("a"))
+        assert cluster.delete("a", revision=revision)
         assert not cluster.delete("a")
-        assert cluster.entries().entries == ()
+        assert cluster.entries() == []
 
     await in_thread(program)
 
 
-async def test_locks_leases_and_queues() -> None:
+async def test_locks_and_queues() -> None:
     def program(cluster: BlockingCluster) -> None:
         with cluster.lock("backup", owner="me") as lock:
-            assert [(one.owner, one.token) for one in cluster.holders("backup")] == [
-                ("me", lock.token)
-            ]
+            assert cluster.holder("backup") == Holder("me", lock.token)
             assert lock.is_held
-        with cluster.semaphore("backup", 2), cluster.semaphore("backup", 2):
-            assert len(cluster.holders("backup")) == 2
-        with cluster.lease() as lease:
-            cluster.put("here", "yes", lease=lease)
-        assert cluster.get("here") is None
         cluster.enqueue("mail", "a")
         with pytest.raises(ZeroDivisionError), cluster.take("mail"):
             1 / 0  # noqa: B018 - the point
@@ -68,7 +57,7 @@ async def test_threads_can_stop_waiting() -> None:
         with cluster.lock("backup", timeout=0), pytest.raises(TimeoutError):
             cluster.lock("backup", timeout=0).__enter__()
         with cluster.lock("backup", timeout=30):
-            assert len(cluster.holders("backup")) == 1
+            assert cluster.holder("backup") is not None
         with pytest.raises(TimeoutError):
             cluster.take("mail", timeout=0.05).__enter__()
         with pytest.raises(TimeoutError, match="no item"):
@@ -80,13 +69,16 @@ async def test_threads_can_stop_waiting() -> None:
     await in_thread(program)
 
 
-class Interrupted(NodeConnection):
+class Interrupted(Proxy):
     """The user interrupts each call, which keeps running in the thread of the member."""
 
     def __init__(self, node: Node[Any]) -> None:
         super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self.calls: list[asyncio.Future[Any]] = []
+
+    def blocking(self) -> Self:
+        return self
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
         self._loop.call_soon_threadsafe(lambda: self.calls.append(asyncio.ensure_future(start())))
@@ -108,16 +100,19 @@ async def test_a_lock_for_which_an_interrupted_thread_waited_is_given_back() -> 
             await asyncio.to_thread(program)
             await eventually(lambda: bool(connection.calls))
         await connection.calls[0]
-        assert await Cluster(node).holders("backup") == ()
+        assert await Cluster(node).holder("backup") is None
 
 
-class Alarm(NodeConnection):
+class Alarm(Proxy):
     """The handler of a signal raises in the first call: while it waits, or just at its end."""
 
     def __init__(self, node: Node[Any], *, is_late: bool) -> None:
         super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self._is_late = is_late
+
+    def blocking(self) -> Self:
+        return self
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
         self.running = asyncio.run_coroutine_threadsafe(start(), self._loop)

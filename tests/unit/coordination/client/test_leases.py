@@ -7,51 +7,49 @@ from typing import Any
 
 import pytest
 
-from tests.unit.coordination.client.members import member
-from tests.waiting import eventually
-from wraft.coordination import Cluster, LockLost
-from wraft.coordination._client.connection import NodeConnection
-from wraft.coordination._state.commands import Command, Release, Renew, Revoke
-from wraft.core import Node, NoLeader
+from tests.unit.coordination.client.members import Proxy, member, name_of
+from wraft.coordination import Cluster, Coordination, LockLost
+from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped
 
 
-class Unreliable(NodeConnection):
+class Unreliable(Proxy):
     """Finds no leader for the first commands of some types."""
 
-    def __init__(self, node: Node[Any], *failing: type) -> None:
+    def __init__(self, node: Node[Any], *failing: str) -> None:
         super().__init__(node)
         self.failing = [*failing]
 
-    async def propose(self, command: Command, /) -> int:
-        if type(command) in self.failing:
-            self.failing.remove(type(command))
+    async def propose(self, command: Any, /) -> Any:
+        if name_of(command) in self.failing:
+            self.failing.remove(name_of(command))
             raise NoLeader("no leader was found in time")
         return await super().propose(command)
 
 
 async def revoke(node: Node[Any]) -> None:
     """End the only lease, as the leader does when its time is over."""
-    (number,) = node.state.leases.by_number
-    await node.propose(Revoke(number))
+    (claim_id,) = node.state.claims
+    await node.propose(Coordination.release(claim_id))
 
 
 async def test_a_lock_is_given_back_when_there_is_a_leader_again() -> None:
     async with member() as node:
-        connection = Unreliable(node, Release, Release)
+        connection = Unreliable(node, "release", "release")
         cluster = Cluster(connection, ttl=5.0)
         async with cluster.lock("lock"):
             pass
         assert connection.failing == []
-        assert await cluster.holders("lock") == ()
+        assert await cluster.holder("lock") is None
 
 
 async def test_a_renewal_is_repeated() -> None:
     async with member() as node:
-        connection = Unreliable(node, Renew)
+        connection = Unreliable(node, "renew")
         lock = Cluster(connection, ttl=3.0).lock("lock")
         await lock.acquire()
-        (lease,) = node.state.leases.by_number.values()
-        await eventually(lambda: lease.renewals > 0)
+        await asyncio.sleep(10)
+        assert lock.is_held
+        assert node.state.holder("lock").token == lock.token
         assert connection.failing == []
 
 
@@ -82,15 +80,30 @@ async def test_the_end_of_a_block_says_that_the_lock_was_lost_unless_it_has_anot
             await hold(Cluster(node), node, ZeroDivisionError())
 
 
-async def test_a_program_whose_lease_has_ended_gets_another_for_its_next_lock() -> None:
+async def test_a_claim_without_an_answer_is_withdrawn_even_if_it_arrives_later() -> None:
+    delayed = []
+
+    class Delaying(Proxy):
+        async def propose(self, command: Any, /) -> Any:
+            if name_of(command) == "claim":
+                delayed.append(command)
+                raise OutcomeUnknown("no answer in time")
+            return await super().propose(command)
+
     async with member() as node:
-        cluster = Cluster(node)
-        first, second = cluster.lock("first"), cluster.lock("second")
-        await first.acquire()
-        await revoke(node)
-        await second.acquire()
-        assert second.is_held
-        assert not first.is_held
+        with pytest.raises(OutcomeUnknown):
+            await Cluster(Delaying(node)).lock("lock").acquire()
+        await asyncio.sleep(1)
+        await node.propose(delayed[0])
+        assert await Cluster(node).holder("lock") is None
+
+
+async def test_a_wait_ends_with_its_member() -> None:
+    async with member() as node:
+        waiting = asyncio.create_task(Cluster(node).queue("mail").take().acquire())
+        await asyncio.sleep(1)
+    with pytest.raises(Stopped):
+        await waiting
 
 
 async def test_one_lock_object_is_for_one_task() -> None:
@@ -106,11 +119,11 @@ async def test_one_lock_object_is_for_one_task() -> None:
 
 
 async def test_a_slow_renewal_does_not_delay_the_next_one() -> None:
-    class SlowOnce(NodeConnection):
+    class SlowOnce(Proxy):
         delay = 5.0
 
-        async def propose(self, command: Command, /) -> int:
-            if isinstance(command, Renew):
+        async def propose(self, command: Any, /) -> Any:
+            if name_of(command) == "renew":
                 delay, self.delay = self.delay, 0.0
                 await asyncio.sleep(delay)
             return await super().propose(command)

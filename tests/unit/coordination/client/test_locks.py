@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import time
+from typing import Any
 
 import pytest
 
-from tests.unit.coordination.client.members import alone, member, three
+from tests.unit.coordination.client.members import Proxy, alone, member, name_of, three
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Conflict, Lock, LockLost
-from wraft.coordination._client.connection import NodeConnection
-from wraft.coordination._state.commands import Command, Renew
+from wraft.coordination import Cluster, Conflict, Holder, Lock, LockLost
 
 SOON = 0.5
 """The time of a lease that shall end."""
@@ -35,17 +34,17 @@ async def test_tasks_of_all_members_take_turns() -> None:
         await asyncio.gather(*map(work, range(9)))
         assert tokens == sorted(set(tokens))
         assert len(tokens) == 9
-        assert await programs[0].holders("lock") == ()
+        assert await programs[0].holder("lock") is None
 
 
 async def test_a_program_that_is_cut_off_loses_its_lock_and_learns_it() -> None:
     """It learns it before another gets the lock, even if its last renewal was answered late."""
     ttl = 1.5
 
-    class CutOff(NodeConnection):
-        async def propose(self, command: Command, /) -> int:
+    class CutOff(Proxy):
+        async def propose(self, command: Any, /) -> Any:
             result = await super().propose(command)
-            if isinstance(command, Renew) and old.is_held:
+            if name_of(command) == "renew" and old.is_held:
                 members.isolate(2)
                 await asyncio.sleep(ttl / 2)
             return result
@@ -72,7 +71,7 @@ async def test_a_cancelled_program_gives_its_place_in_the_line_back() -> None:
             waiting.cancel()
             with pytest.raises(asyncio.CancelledError):
                 await waiting
-        async with cluster.lock("lock"):
+        async with cluster.lock("lock", wait=False):
             pass
 
 
@@ -83,14 +82,14 @@ async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
         async def lead(number: int) -> None:
             async def job(lock: Lock) -> None:
                 leaders.append(number)
-                assert [one.token for one in await program.holders("job")] == [lock.token]
+                assert await program.holder("job") == Holder(str(number), lock.token)
                 if len(leaders) == 1:
                     members.isolate(number)
                     await asyncio.Event().wait()
 
             # Only the first shall lose its lease, however long an election takes.
             program = members.program(number, ttl=60 if number else SOON)
-            await program.lead("job", job)
+            await program.lead("job", job, owner=str(number))
 
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(lead(0))

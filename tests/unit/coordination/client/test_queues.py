@@ -7,6 +7,7 @@ import asyncio
 import pytest
 
 from tests.unit.coordination.client.members import Members, three
+from tests.unit.coordination.test_forced_cluster import client_of
 from wraft.coordination import LockLost, Queue
 
 
@@ -43,3 +44,11 @@ async def test_the_item_of_a_worker_that_is_cut_off_goes_to_another() -> None:
             await cut_off(members, 2)
         async with queue.take() as item:
             assert item.value == "a"
+
+
+async def test_a_client_takes_many_large_items_concurrently() -> None:
+    async with three() as members, client_of(members.nodes[1]) as (cluster, _):
+        queue, values = cluster.queue("mail"), [letter * 250_000 for letter in "abcdefgh"]
+        for value in values:
+            await queue.put(value)
+        assert sorted(await asyncio.gather(*(queue.take().acquire() for _ in values))) == values

@@ -34,7 +34,7 @@ class Lazy(click.Command):
             raise click.UsageError(f"`wraft {info_name}` does not run on Windows: use Linux or WSL")
         package = self.reference.partition(".")[0]
         if find_spec(f"wraft.{package}") is None:
-            suffix = "" if package == "node" else f"[{package}]"
+            suffix = "" if package in {"node", "coordination"} else f"[{package}]"
             advice = f"install wraft{suffix}, see docs/how_to/install.md"
             raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
         command = self.load()
@@ -47,11 +47,10 @@ class Lazy(click.Command):
 GROUPS: Final = {
     "everyday": {
         "status": Lazy("node._cli.status:status", "show the status of a member and its cluster"),
-        "put": Lazy("node._cli.values:put", "set a key in the key/value store"),
-        "get": Lazy("node._cli.values:get", "print the value of a key, or list keys"),
-        "delete": Lazy("node._cli.values:delete", "delete a key"),
-        "watch": Lazy("node._cli.values:watch", "print changes to keys as they happen"),
-        "lock": Lazy("node._cli.lock:run", "run a command while holding a lock"),
+        "put": Lazy("coordination._cli.keys:put", "set a key in the key/value store"),
+        "get": Lazy("coordination._cli.keys:get", "print the value of a key, or list keys"),
+        "delete": Lazy("coordination._cli.keys:delete", "delete a key"),
+        "lock": Lazy("coordination._cli.lock:run", "run a command while holding a lock"),
         "propose": Lazy("node._cli.state:propose", "apply a command to the state"),
         "query": Lazy("node._cli.state:query", "run a query of the state"),
         "state": Lazy("node._cli.state:state", "print the replicated state as JSON"),

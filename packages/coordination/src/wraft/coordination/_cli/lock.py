@@ -12,18 +12,19 @@ from typing import IO, Final, cast
 
 import click
 
-from wraft.cli.unstable.options import option
-from wraft.coordination import Cluster, Lock, LockLost
+from wraft.coordination import Cluster, Coordination, Lock, LockLost
 from wraft.core import NoLeader, OutcomeUnknown
-from wraft.node._cli.subcommand import (
+from wraft.node.cli import (
+    ExitCode,
     Options,
+    RequestFailed,
     Subcommand,
     make_client,
+    option,
     request_options,
     seconds,
     write_notice,
 )
-from wraft.node._errors import ExitCode, RequestFailed
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
 _TERMINATE_AT: Final = 0.25
@@ -94,7 +95,7 @@ async def _until_terminated(work: Awaitable[int]) -> int:
 async def _run_with_lock(
     options: Options, name: str, command: Sequence[str], wait: float | None, ttl: float
 ) -> int:
-    async with make_client(options) as client:
+    async with make_client(Coordination, options) as client:
         cluster = Cluster(client, ttl=ttl)
 
         async def run_with(wait: float | None) -> int:
@@ -109,8 +110,8 @@ async def _run_with_lock(
                     return await run_with(0)
             return await run_with(wait)
         except TimeoutError:
-            owners = ", ".join(holder.owner for holder in await cluster.holders(name))
-            message = f"the lock {name} is held by {owners or 'others'}"
+            holder = await cluster.holder(name)
+            message = f"the lock {name} is held by {holder.owner if holder else 'others'}"
             raise RequestFailed(ExitCode.LOCK_HELD, "LockHeld", message) from None
         except OutcomeUnknown as error:  # Only from the claim, which is abandoned.
             raise NoLeader("no majority has answered, so the command was not run") from error

@@ -1,1 +1,0 @@
-"""The client API, which sends commands and queries through a `MemberConnection`."""

@@ -1,1 +1,0 @@
-"""The deterministic replicated state, with its commands and queries."""
