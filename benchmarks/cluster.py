@@ -7,8 +7,8 @@ from typing import TypeAlias
 
 import anyio
 
+from tests.keyvalue import KeyValue
 from wraft.core import Call, Config, Environment, Node, Role
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 Member: TypeAlias = Node[KeyValue]

@@ -15,6 +15,7 @@ from random import Random
 from statistics import mean
 from typing import Final, NamedTuple
 
+from tests.keyvalue import KeyValue
 from wraft.core import Config, NodeId
 from wraft.core._consensus.effects import PeersChanged
 from wraft.core._consensus.raft import Raft
@@ -24,7 +25,6 @@ from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.records import bootstrap_record, first_record, restore
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.interfaces import Journal
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import Done
 
 CONFIG: Final = Config(thrifty_delay=0.025)

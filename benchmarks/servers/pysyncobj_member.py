@@ -26,7 +26,7 @@ ANSWER_SECONDS = 5.0
 
 
 class KeyValue(SyncObj):  # type: ignore[misc]  # it has no types
-    """The same state as `wraft.core.keyvalue`."""
+    """The same state as `tests.keyvalue`."""
 
     def __init__(self, address: str, others: list[str], settings: SyncObjConf) -> None:
         super().__init__(address, others, settings)

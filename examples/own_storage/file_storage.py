@@ -9,8 +9,9 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from wraft.core import Journal, Node
-from wraft.core.keyvalue import KeyValue
+from msgspec import Struct
+
+from wraft.core import Context, Journal, Node, command
 from wraft.core.memory import MemoryNetwork
 
 
@@ -84,19 +85,32 @@ def _frame(kind: bytes, record: bytes) -> bytes:
     return kind + len(record).to_bytes(4, "big") + record
 
 
+class Settings(Struct):
+    """A small State to try it with."""
+
+    items: dict[str, str] = {}
+
+    @command
+    def put(self, _context: Context, key: str, value: str) -> str | None:
+        """Set a key, and return its previous value."""
+        previous = self.items.get(key)
+        self.items[key] = value
+        return previous
+
+
 async def main() -> None:
     """Start the same member three times, to show that its data survives a restart."""
     with tempfile.TemporaryDirectory() as folder:
         for colour in ("red", "blue", "green"):
             node = Node(
-                KeyValue(),
+                Settings(),
                 node_id="a",
                 storage=FileStorage(Path(folder, "journal")),
                 transport=MemoryNetwork().transport(),
                 bootstrap=True,
             )
             async with node:
-                print(await node.propose(KeyValue.put("colour", colour)))  # the previous value
+                print(await node.propose(Settings.put("colour", colour)))  # the previous value
                 node.admin.take_snapshot()
 
 

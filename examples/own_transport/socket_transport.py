@@ -9,8 +9,9 @@ from collections.abc import Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from wraft.core import Node
-from wraft.core.keyvalue import KeyValue
+from msgspec import Struct
+
+from wraft.core import Context, Node, command
 from wraft.core.memory import MemoryStorage
 
 
@@ -90,13 +91,26 @@ class SocketTransport:
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
 
+class Settings(Struct):
+    """A small State to try it with."""
+
+    items: dict[str, str] = {}
+
+    @command
+    def put(self, _context: Context, key: str, value: str) -> str | None:
+        """Set a key, and return its previous value."""
+        previous = self.items.get(key)
+        self.items[key] = value
+        return previous
+
+
 async def main() -> None:
     """Start three members and replicate a command."""
     async with AsyncExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         nodes = [
             Node(
-                KeyValue(),
+                Settings(),
                 node_id=name,
                 storage=MemoryStorage(),
                 transport=SocketTransport(folder),
@@ -106,7 +120,7 @@ async def main() -> None:
         ]
         for node in nodes:
             await stack.enter_async_context(node)
-        await nodes[2].propose(KeyValue.put("colour", "red"))
+        await nodes[2].propose(Settings.put("colour", "red"))
         print(await nodes[1].read(lambda state: state.items))
 
 

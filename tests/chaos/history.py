@@ -15,8 +15,8 @@ from typing import Any, Literal, Self
 import msgspec
 
 from tests.chaos.app.src.chaos.answers import Answer
+from tests.keyvalue import KeyValue
 from wraft.core import Call
-from wraft.core.keyvalue import KeyValue
 from wraft.testing import linearizability
 from wraft.testing.linearizability import CompareAndSet, Delete, Get, Put
 

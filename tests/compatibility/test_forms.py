@@ -8,13 +8,13 @@ import pytest
 
 from bench.state import BenchState
 from tests.compatibility.kept import kept
+from tests.keyvalue import KeyValue
 from wraft.core._consensus.configuration import decode_configuration, encode_configuration
 from wraft.core._consensus.log import decode_snapshot, encode_snapshot
 from wraft.core._state_machine.sessions import decode_session_commands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.codec import decode_message, encode_message
 from wraft.core._wire.records import decode_record, encode_record
-from wraft.core.keyvalue import KeyValue
 
 
 @pytest.mark.parametrize(

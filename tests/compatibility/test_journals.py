@@ -12,10 +12,10 @@ from tests.compatibility.kept import FILES, kept
 from tests.fakes.indexeddb import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
 from tests.fakes.localstorage import FakeArea
 from tests.headless.processes import wraft
+from tests.keyvalue import KeyValue
 from wraft.core import Config, Node, Storage
 from wraft.core._journal.records import restore
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
 from wraft.node import Member
 from wraft.storage.sqlite import SqliteStorage

@@ -12,10 +12,10 @@ import pytest
 from anyio.to_thread import run_sync
 
 from tests.headless.processes import open_files
+from tests.keyvalue import KeyValue
 from tests.waiting import eventually
 from wraft import introducer
 from wraft.core import NoLeader, OutcomeUnknown, RaftError, Stopped
-from wraft.core.keyvalue import KeyValue
 from wraft.node import Member
 from wraft.transport.common import Durability, new_key
 

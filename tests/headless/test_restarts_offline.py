@@ -2,11 +2,11 @@
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import QUICK, A, B, C, Member, items
 from tests.waiting import eventually
 from wraft.core import Node
 from wraft.core._journal.startup import MAX_NONCES
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
 from wraft.transport.tcp import TcpTransport
 

@@ -164,8 +164,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client may name another member as its sender",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
         "core/_driver/driver.py",
-        "if _names_sender(batch):",
-        "if decode_session_commands(batch.data).sender == self.raft.node_id:",
+        "if batch.sender:",
+        "if batch.sender == 'owner:':",
     ),
     Mutant(
         "a rollback returns to the state before an installed snapshot",

@@ -6,11 +6,11 @@ from functools import partial
 import anyio
 from msgspec import Struct
 
+from tests.keyvalue import KeyValue
 from tests.unit.storage.localstorage.browser import FakeBrowser
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node
 from wraft.core._state_machine.sessions import MAX_STORED_BYTES
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.storage.localstorage import QUOTA, LocalStorage
 

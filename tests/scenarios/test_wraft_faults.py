@@ -7,6 +7,7 @@ from contextlib import AsyncExitStack
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.scenarios.cluster import ScriptedCluster
 from wraft.core import Node, Role
 from wraft.core._consensus.effects import Received
@@ -17,7 +18,6 @@ from wraft.core._types import COMMAND, Entry, Term
 from wraft.core._wire.messages import AppendEntries, RequestVote, VoteReply
 from wraft.core.errors import JournalDamaged, OutcomeUnknown
 from wraft.core.interfaces import Journal
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing._simulation.ledgers import Append, Ledger
 

@@ -22,10 +22,10 @@ from tests.chaos.members.member import OPERATION_SECONDS, Invitation, Member, Un
 from tests.chaos.members.throttle import Throttle
 from tests.chaos.plan import MemberKind
 from tests.headless.processes import init
+from tests.keyvalue import KeyValue
 from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
 from wraft.core import Status
-from wraft.core.keyvalue import KeyValue
 from wraft.node._client.command_connection import CommandConnection
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member import requests

@@ -4,9 +4,9 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any, TypeAlias
 
+from tests.keyvalue import KeyValue
 from tests.waiting import eventually
 from wraft.core import Config, Node, NodeId, Role
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 Member: TypeAlias = Node[KeyValue]

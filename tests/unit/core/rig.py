@@ -5,6 +5,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.support import append, configured
 from wraft.core import Config, NodeId, Role
 from wraft.core._consensus.configuration import Configuration
@@ -25,7 +26,6 @@ from wraft.core._wire.messages import (
     VoteReply,
 )
 from wraft.core._wire.records import Incarnation
-from wraft.core.keyvalue import KeyValue
 
 Done = Callable[[Exception | None], None]
 

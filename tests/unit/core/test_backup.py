@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
 from wraft.core import NoLeader, OperationRefused
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster, restore_backup
 

@@ -13,6 +13,7 @@ from anyio.from_thread import start_blocking_portal
 from anyio.to_thread import run_sync
 from msgspec import Struct
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, Member, member
 from tests.waiting import eventually
 from wraft.core import BlockingNode, Context, Node
@@ -25,7 +26,6 @@ from wraft.core.errors import (
     RaftError,
     Stopped,
 )
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 pytestmark = pytest.mark.real_clock

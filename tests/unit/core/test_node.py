@@ -9,6 +9,7 @@ import anyio
 import anyio.lowlevel
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
@@ -18,7 +19,6 @@ from wraft.core.errors import (
     JournalDamaged,
     Stopped,
 )
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 
 

@@ -4,12 +4,12 @@ from contextlib import AsyncExitStack
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, items, member
 from tests.waiting import eventually
 from wraft.core import prepare_bootstrap
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import OperationRefused, StorageFailed
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from anyio.to_thread import run_sync
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import B, Member, member
 from tests.waiting import eventually
 from wraft.core.errors import (
@@ -17,7 +18,6 @@ from wraft.core.errors import (
     RaftError,
     Stopped,
 )
-from wraft.core.keyvalue import KeyValue
 
 PUT = KeyValue.put("k", "v")
 

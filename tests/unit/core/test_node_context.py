@@ -15,6 +15,7 @@ from tests.unit.core.state_machine.table import Player, Table
 from tests.waiting import eventually
 from wraft.core import CommandFailed, Context, Environment, InvalidConfig, Node, Refused, command
 from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.sessions import encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import MalformedMessage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -139,6 +140,8 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
         for sender in A, B, "client:other", "owner:":
             with pytest.raises(MalformedMessage, match="cannot name a sender"):
                 port.propose(*batch(sender))
+        with pytest.raises(MalformedMessage, match="must have a command"):
+            port.propose(1, encode_timer_entry([1]))
         port.propose(*batch(""))
         assert await eventually(lambda: list(node.state.players)) == ["client:"]
 

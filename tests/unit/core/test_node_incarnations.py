@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, Member, items, node_with
 from tests.unit.core.storages import LossyStorage
 from tests.waiting import eventually
@@ -13,7 +14,6 @@ from wraft.core._journal.records import restore
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Superseded
 from wraft.core.interfaces import Journal
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.recovery import force_new_cluster
 

@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import B, follower_of, items, leader_of, member, three
 from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, Client
 from tests.unit.core.support import lowered
@@ -11,7 +12,6 @@ from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
 from wraft.core._state_machine.sessions import Outcome, decode_session_commands
 from wraft.core._wire.messages import APPLIED, EXPIRED, Answer
-from wraft.core.keyvalue import KeyValue
 
 
 async def test_a_command_that_fails_does_not_stop_the_others() -> None:

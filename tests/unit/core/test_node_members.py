@@ -9,6 +9,7 @@ import anyio.lowlevel
 import pytest
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import (
     QUICK,
     A,
@@ -30,7 +31,6 @@ from wraft.core.errors import (
     Stopped,
     StorageFailed,
 )
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 D = "d" * 16

@@ -4,9 +4,9 @@ from copy import copy
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.waiting import eventually
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
 

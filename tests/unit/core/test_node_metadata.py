@@ -8,6 +8,7 @@ import anyio
 import pytest
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.changes import settled
 from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
 from tests.waiting import eventually
@@ -16,7 +17,6 @@ from wraft.core._driver.audit import Audit
 from wraft.core._types import MAX_METADATA_BYTES
 from wraft.core._wire.messages import ForwardedChange, MembersChange
 from wraft.core.errors import InvalidConfig, OperationRefused
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster
 

@@ -1,8 +1,8 @@
 """A node whose transport connects only to the peers that it needs."""
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import node_with
 from wraft.core import NodeId
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork
 
 

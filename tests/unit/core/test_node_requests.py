@@ -8,6 +8,7 @@ import anyio.lowlevel
 import pytest
 from msgspec import Struct
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import (
     A,
     B,
@@ -34,7 +35,6 @@ from wraft.core.errors import (
     Stopped,
     StorageFailed,
 )
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 

@@ -3,12 +3,12 @@
 import pytest
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import QUICK, A, items, member
 from tests.waiting import eventually
 from wraft.core._journal.records import restore
 from wraft.core.errors import Stopped
 from wraft.core.interfaces import Journal
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryStorage
 
 SMALL = replace(QUICK, snapshot_entries=20, trailing_entries=5)

@@ -6,10 +6,10 @@ import anyio
 import pytest
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
 from tests.waiting import eventually
 from wraft.core.errors import OperationRefused, RaftError
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 pytestmark = pytest.mark.anyio

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig
 from wraft.core import Config
 from wraft.core._consensus.effects import Proposed
@@ -9,7 +10,6 @@ from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._types import RequestId
 from wraft.core._wire.messages import Answer
-from wraft.core.keyvalue import KeyValue
 
 
 class Client:

@@ -3,6 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
 from wraft.core._state_machine.sessions import (
@@ -30,7 +31,6 @@ from wraft.core.errors import (
     Superseded,
     TooLarge,
 )
-from wraft.core.keyvalue import KeyValue
 
 
 def read(rig: Rig, timeout: float = 5.0) -> list[object]:

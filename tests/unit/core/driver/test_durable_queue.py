@@ -6,6 +6,7 @@ from typing import Annotated
 import pytest
 from msgspec import Meta, Struct
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.driver.queue_rig import QueueRig, Text, Texts
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry, lowered
@@ -32,7 +33,6 @@ from wraft.core.errors import (
     StorageFailed,
     TooLarge,
 )
-from wraft.core.keyvalue import KeyValue
 
 
 def test_later_commands_wait_and_then_share_a_batch() -> None:

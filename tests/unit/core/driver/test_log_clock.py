@@ -7,12 +7,16 @@ from typing import Any
 import msgspec
 import pytest
 
+from tests.keyvalue import KeyValue
+from tests.unit.core.rig import Rig
 from tests.unit.core.state_machine.table import Table
-from wraft.core import Config, MsgpackDecoder, Role
+from wraft.core import Config, Context, MsgpackDecoder, Role, command
 from wraft.core._driver.log_clock import LogClock
+from wraft.core._state_machine.sessions import encode_timer_entry, expired_timers_in
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import Timer
 from wraft.core._types import Entry
+from wraft.core._wire.messages import Forward, ForwardedProposal
 
 WALL = 1.8e9
 YEARS = 1e8
@@ -21,19 +25,30 @@ YEARS = 1e8
 class Member:
     """It has just applied an entry of the time ``log``, and has a timer at ``timer``."""
 
-    def __init__(self, *, log: float, wall: float, timer: float = inf) -> None:
-        self.now, self._wall = 0.0, wall
-        raft: Any = SimpleNamespace(role=Role.LEADER, now=0.0)
+    def __init__(
+        self, *, log: float, wall: float, timer: float = inf, is_duration: bool = False
+    ) -> None:
+        self.now, self.wall = 0.0, wall
+        raft: Any = SimpleNamespace(role=Role.LEADER, now=0.0, term=1)
         self.raft = raft
-        machine = StateMachine(Table())
+        self.machine = machine = StateMachine(Table())
         machine.timeline.now = log
-        machine.timeline.update({1: Timer(timer, b"")})
-        self.clock = LogClock(Config(), raft, machine, lambda: self._wall + self.now)
+        machine.timeline.update({1: Timer(timer, b"", is_duration)})
+        self.clock = LogClock(Config(), raft, machine, lambda: self.wall + self.now)
         self.clock.on_applied(0.0)
 
     def time_after(self, seconds: float) -> float:
         self.now += seconds
         return self.clock.stamp(self.now) / 1e6
+
+    def expired_within(self, seconds: float) -> set[int]:
+        end, expired = self.now + seconds, set[int]()
+        while self.clock.deadline <= end:
+            self.now = max(self.now, self.clock.deadline)
+            for proposal in self.clock.due(self.now):
+                expired.update(expired_timers_in(proposal.data))
+        self.now = end
+        return expired
 
     def wait_for_proposal(self) -> float:
         while not self.clock.due(self.now):
@@ -75,3 +90,94 @@ def test_only_a_leader_proposes_for_timers() -> None:
 def test_an_entry_with_an_impossible_time_cannot_be_decoded(time: float) -> None:
     with pytest.raises(msgspec.DecodeError):
         MsgpackDecoder(Entry).decode(msgspec.msgpack.encode([1, 1, 1, b"", time]))
+
+
+# --- durations ----------------------------------------------------------------------------------
+
+
+def halfway() -> Member:
+    """Return a leader that has measured 5 of a timer's 10 seconds."""
+    member = Member(log=WALL, wall=WALL, timer=10, is_duration=True)
+    assert not member.expired_within(5)
+    return member
+
+
+@pytest.mark.parametrize("jump", [YEARS, -YEARS])
+def test_a_duration_ignores_the_wall_clock(jump: float) -> None:
+    member = halfway()
+    member.wall += jump
+    assert not member.expired_within(4.99)
+    assert member.expired_within(0.1) == {1}
+
+
+def test_a_new_leader_starts_all_timers_again() -> None:
+    member = halfway()
+    member.raft.term += 1
+    assert not member.expired_within(9.99)
+    assert member.expired_within(1) == {1}
+
+
+def test_a_repaired_state_starts_all_timers_again() -> None:
+    member = halfway()
+    member.machine.restore(member.machine.snapshot())
+    assert not member.expired_within(9.99)
+    assert member.expired_within(1) == {1}
+
+
+def test_a_pause_of_the_leader_does_not_count() -> None:
+    member = halfway()
+    member.now += 60
+    assert not member.expired_within(4.99 - Config().election_timeout)
+    assert member.expired_within(1) == {1}
+
+
+def test_an_expired_timer_is_proposed_until_it_is_gone() -> None:
+    member = halfway()
+    assert member.expired_within(6) == member.expired_within(6) == {1}
+    member.machine.timeline.update({1: None})
+    assert not member.expired_within(60)
+
+
+class Expiring(KeyValue):
+    """Each key disappears 10 seconds after it was last set."""
+
+    timers: dict[str, int] = msgspec.field(default_factory=dict)
+
+    @command
+    def put(self, context: Context, key: str, value: str) -> str | None:
+        context.cancel(self.timers.get(key, 0))
+        self.timers[key] = context.call_later(10, KeyValue.delete, key)
+        return super().put(context, key, value)
+
+    @command
+    def fill(self, context: Context, count: int) -> None:
+        for number in range(count):
+            self.put(context, str(number), "v")
+
+
+def test_constant_renewals_keep_one_key_and_do_not_delay_another() -> None:
+    rig = Rig(state=Expiring())
+    rig.driver.tick()
+    for number in range(1020):
+        rig.submit("once" if number == 1 else "renewed")
+        rig.wait(0.01)
+    assert list(rig.state.items) == ["renewed"]
+    rig.wait(10.1)
+    assert not rig.state.items
+
+
+def test_many_timers_end_together() -> None:
+    rig = Rig(state=Expiring())
+    rig.driver.tick()
+    rig.driver.submit(rig.machine.encode_command(Expiring.fill(10_000)), 5, lambda _: None)
+    rig.wait(9.99)
+    assert len(rig.state.items) == 10_000
+    rig.wait(0.2)
+    assert not rig.state.items
+
+
+def test_a_former_leader_cannot_fire_timers_through_its_successor() -> None:
+    rig = Rig("abc").lead()
+    last_index = rig.raft.log.last_index
+    rig.deliver("b", Forward((ForwardedProposal(0, encode_timer_entry([1])),)))
+    assert rig.raft.log.last_index == last_index

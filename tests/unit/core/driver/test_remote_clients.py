@@ -4,6 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
@@ -26,7 +27,6 @@ from wraft.core._wire.messages import (
     InstallSnapshot,
 )
 from wraft.core.errors import ClusterVersionTooLow, OutcomeUnknown, Overloaded, Stopped
-from wraft.core.keyvalue import KeyValue
 
 DONE = Outcome(APPLIED, b"\xc0")
 

@@ -4,6 +4,7 @@ from hashlib import sha256
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry, lowered
 from wraft.core import Config
@@ -13,7 +14,6 @@ from wraft.core._state_machine.sessions import Outcome, decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
 from wraft.core.errors import OutcomeUnknown
-from wraft.core.keyvalue import KeyValue
 from wraft.core.status import status_of_member
 
 

@@ -6,6 +6,7 @@ from math import inf
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
 from wraft.core import OutcomeUnknown, Role
@@ -28,7 +29,6 @@ from wraft.core._wire.messages import (
     Removal,
 )
 from wraft.core.errors import Stopped, StorageFailed
-from wraft.core.keyvalue import KeyValue
 
 # --- steps --------------------------------------------------------------------------------------
 

@@ -5,13 +5,13 @@ from math import ceil
 
 import pytest
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.support import lowered
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._journal.writer import Compaction, threshold_factor
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core.keyvalue import KeyValue
 
 CONFIG = Config(snapshot_entries=100)
 

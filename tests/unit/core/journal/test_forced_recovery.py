@@ -7,6 +7,7 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import replace
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C, items, member, three
 from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
@@ -18,7 +19,6 @@ from wraft.core._journal.records import bootstrap_record, first_record
 from wraft.core._types import NOOP, Entry, generation_of
 from wraft.core._wire.records import Incarnation, Step, decode_record, encode_record
 from wraft.core.errors import JournalDamaged, OperationRefused, Removed, StorageFailed, WrongJournal
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import NewCluster, force_new_cluster, has_more_than, log_end, survey
 

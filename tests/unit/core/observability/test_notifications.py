@@ -1,12 +1,12 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
+from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig, alone
 from wraft.core._observability.notifications import Notifications
 from wraft.core._wire.messages import AppendReply
 from wraft.core._wire.records import Incarnation
 from wraft.core.errors import Stopped
 from wraft.core.events import Event, Halted, MemberRecovered, MemberRecovering
-from wraft.core.keyvalue import KeyValue
 from wraft.core.status import Status
 
 

@@ -11,8 +11,8 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Table
 from wraft.core import CommandFailed, Context, Refused, StableRandom, command
-from wraft.core._state_machine.sessions import NO_COMMANDS
-from wraft.core._state_machine.timeline import MAX_CHAINED, MAX_TIMERS
+from wraft.core._state_machine.sessions import encode_timer_entry
+from wraft.core._state_machine.timeline import MAX_CHAINED
 from wraft.core.errors import StateFailed
 from wraft.testing import Replica
 
@@ -32,6 +32,10 @@ class Diary(Struct):
     @command
     def plan(self, context: Context, when: float, text: str, count: int = 1) -> list[int]:
         return [context.call_at(when, Diary.write, text) for _ in range(count)]
+
+    @command
+    def delay(self, context: Context, seconds: float, text: str) -> int:
+        return context.call_later(seconds, Diary.write, text)
 
     @command
     def cancel(self, context: Context, timer: int, text: str = "cancelled") -> None:
@@ -167,14 +171,49 @@ def test_a_cancelled_timer_does_not_run() -> None:
 def test_a_timer_that_sets_itself_catches_up_but_never_loops(every: float, runs: int) -> None:
     replica = diary()
     replica.propose(Diary.repeat(100, every))
-    replica.machine.apply(NO_COMMANDS, 1000)
+    replica.machine.apply(encode_timer_entry(), 1000)
     assert len(replica.state.lines) == 1 + runs
     assert len(replica.machine.timeline.timers) == 1
 
 
-def test_the_number_of_timers_is_limited() -> None:
+def test_a_replica_fires_both_kinds_of_timers_on_time() -> None:
+    replica = Replica(Diary(), now=100.0)
+    replica.propose(Diary.delay(30, "c"))
+    replica.propose(Diary.plan(120, "b"))
+    replica.advance(5)
+    replica.propose(Diary.delay(10, "a"))
+    replica.advance(25)
+    assert replica.state.lines == [("a", "", 115), ("b", "", 120), ("c", "", 130)]
+
+
+def test_a_duration_survives_a_snapshot_and_ignores_the_time_of_the_log() -> None:
     replica = diary()
-    (timer, *_) = replica.propose(Diary.plan(200, "a", MAX_TIMERS))
+    replica.propose(Diary.delay(30, "late"))
+    other = reopen(replica, 5000)
+    other.propose(Diary.write("first"))
+    other.advance(60)
+    assert other.state.lines == [("first", "me", 5000), ("late", "", 5030)]
+
+
+def test_an_expired_timer_fires_once_unless_it_was_cancelled_first() -> None:
+    replica = diary()
+    timers = [replica.propose(Diary.delay(30, text)) for text in "ab"]
+    replica.propose(Diary.cancel(timers[0]))
+    for _ in range(2):
+        replica.machine.apply(encode_timer_entry(timers))
+    assert texts(replica) == ["cancelled", "b"]
+
+
+@pytest.mark.parametrize("seconds", [nan, inf, -1])
+def test_a_duration_is_finite_and_not_negative(seconds: float) -> None:
+    with pytest.raises(ValueError, match="0 or more"):
+        Context().call_later(seconds, Diary.write, "a")
+
+
+def test_the_number_of_timers_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("wraft.core._state_machine.timeline.MAX_TIMERS", 10_000)
+    replica = diary()
+    (timer, *_) = replica.propose(Diary.plan(200, "a", 10_000))
     with pytest.raises(CommandFailed, match="10,000 timers"):
         replica.propose(Diary.cancel(0))
     assert not replica.state.lines
@@ -203,7 +242,7 @@ def test_skipping_the_entry_of_timers_drops_those_that_are_due() -> None:
     replica = diary()
     replica.propose(Diary.plan(110, "endless"))
     replica.propose(Diary.plan(120, "next"))
-    replica.machine.apply(NO_COMMANDS, 110, skipped=True)
+    replica.machine.apply(encode_timer_entry(), 110, skipped=True)
     replica.advance(10)
     assert texts(replica) == ["next"]
 

@@ -1,7 +1,7 @@
 import pytest
 
+from tests.keyvalue import KeyValue
 from wraft.core import Call
-from wraft.core.keyvalue import KeyValue
 from wraft.testing import Replica
 
 

@@ -65,21 +65,21 @@ async def test_256_concurrent_writes_are_applied_once_each() -> None:
 async def test_when_its_member_stops_the_client_continues_with_another_one() -> None:
     """It has learned the address. Each command is applied once."""
     async with cluster(3) as members, members.client(1) as client:
-        changes = client.watch(Store.get("n"))
+        changes = (int(value or "0") async for value in client.watch(Store.get("n")))
 
         async def count() -> None:
             for _ in range(100):
                 await client.propose(Store.add("n"))
 
         counting = [asyncio.create_task(count()) for _ in range(8)]
-        while int(await anext(changes) or "0") < 100:
+        while await anext(changes) < 100:
             pass
         await members.stop(1)
         await asyncio.gather(*counting)
         assert await client.read(Store.get("n")) == "800"
         values = [100]
         while values[-1] < 800:
-            values.append(int(await anext(changes) or "0"))
+            values.append(await anext(changes))
         assert values == sorted(set(values))
 
 

@@ -418,7 +418,7 @@ def test_a_helper_that_the_copy_would_lose_with_the_view_is_refused(project: Pro
 
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:
     project = Project(tmp_path / "store")
-    project.edit({"store.state import": "wraft.core.keyvalue import KeyValue as"})
+    project.edit({"store.state import": "tests.keyvalue import KeyValue as"})
     assert project.run().startswith("warning: store gets no releases")
     assert not project.releases.exists()
 

@@ -12,12 +12,12 @@ import pytest
 
 from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
 from tests.fakes.localstorage import FakeArea
+from tests.keyvalue import KeyValue
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Config, Context, Node, command
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import CommandFailed, NoLeader, RaftError, Stopped, TooLarge
 from wraft.core.events import Event, RoleChanged
-from wraft.core.keyvalue import KeyValue
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing.conformance._waiting import until
 from wraft.web import App

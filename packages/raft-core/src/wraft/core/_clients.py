@@ -17,7 +17,6 @@ from threading import get_ident
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from wraft.core._consensus.effects import Proposed
-from wraft.core._state_machine.sessions import SessionCommands
 from wraft.core._types import RequestId, generation_of
 from wraft.core._wire.messages import Header
 from wraft.core.errors import OutcomeUnknown, Stopped
@@ -173,13 +172,6 @@ class ClientPort:
             return "", 0
         header = Header(configuration.cluster, survivor=configuration.survivor)
         return header.cluster_id, configuration.forced_at
-
-    def decode_commands(self, batch: SessionCommands) -> list[Any]:
-        """Return the commands of a batch exactly as the State would receive them.
-
-        :raises UnsupportedVersion: this version does not know a command, or one of its fields
-        """
-        return self._driver.machine.decode_commands(batch.commands)
 
     def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.

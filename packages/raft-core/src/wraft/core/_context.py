@@ -98,7 +98,7 @@ class Context:
     ``wraft.testing.Replica``.
 
     :param seed: its ``repr`` seeds ``random``
-    :param first_timer: what the first ``call_at`` returns
+    :param first_timer: the id of the first timer that is set
     """
 
     __slots__ = (
@@ -133,8 +133,9 @@ class Context:
         """When the leader appended the command, in seconds since 1970. It never decreases."""
         self.version: Final = version
         """The version of the state that the cluster uses at this command (``VersionedState``)."""
-        self.timers: dict[int, tuple[float, Any] | None] = {}
-        """The time and command of each timer that this command has set, or None if cancelled."""
+        self.timers: dict[int, tuple[float, Any, bool] | None] = {}
+        """Each timer that this command has set (its time, its command, and whether the time is a
+        duration), or None if cancelled."""
         self._seed = seed
         self._random: StableRandom | None = None
         self._next_timer = first_timer
@@ -164,10 +165,36 @@ class Context:
         """
         if not isfinite(when) or (when < 1e8 and self.now > 1e9):  # 1973 and 2001
             raise ValueError(f"when is {when}, but must be seconds since 1970: context.now + delay")
+        return self._set_timer(when, command, args, kwargs, is_duration=False)
+
+    def call_later(
+        self, seconds: float, command: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs
+    ) -> int:
+        """Like ``call_at``, but wait for at least ``seconds``, whatever the wall clocks do.
+
+        Use it for leases, which must never expire early. The leader measures the duration on its
+        monotonic clock, and each new leader starts again, because nobody could renew a lease while
+        there was none. The timer can therefore fire much later, and commands may overtake it.
+
+        :raises ValueError: ``seconds`` is negative or not finite
+        """
+        if not isfinite(seconds) or seconds < 0:
+            raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
+        return self._set_timer(seconds, command, args, kwargs, is_duration=True)
+
+    def _set_timer(
+        self,
+        when: float,
+        command: Callable[..., object],
+        args: tuple[object, ...],
+        kwargs: dict[str, object],
+        *,
+        is_duration: bool,
+    ) -> int:
         if fill_ids := getattr(command, "fill_ids", None):
             fill_ids(args, kwargs, self)
         timer = self._next_timer
-        self.timers[timer] = float(when), command(*args, **kwargs)
+        self.timers[timer] = float(when), command(*args, **kwargs), is_duration
         self._next_timer += 1
         return timer
 

@@ -4,7 +4,7 @@ They are structural, so a class needs only the right methods. ``wraft.testing.co
 test suite for each. The smaller protocols that follow each one are optional extensions.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
 
 from msgspec import Struct
@@ -15,7 +15,6 @@ from wraft.core._types import NodeId
 from wraft.core.errors import InvalidConfig
 
 Command_contra = TypeVar("Command_contra", contravariant=True)
-Command_co = TypeVar("Command_co", covariant=True)
 Result_co = TypeVar("Result_co", covariant=True)
 
 if TYPE_CHECKING:
@@ -313,30 +312,6 @@ class VersionedState(Protocol):
 
 
 @runtime_checkable
-class TimedState(Protocol[Command_co]):
-    """A State with timers that measure durations, for example to expire leases.
-
-    Unlike those of ``Context.call_at``, these timers never expire early, whatever the wall clocks
-    say. The leader measures them and proposes a command when one expires. That command is applied
-    slightly later, like any other, so ``apply`` must check that the timer still exists.
-    """
-
-    def timers(self) -> Mapping[Any, float]:
-        """Return the running timers with their durations in seconds.
-
-        A timer starts when the leader sees a new key, up to 0.1 seconds after the command. To
-        restart a timer, change its key. A timer that is still listed after its command has run
-        starts again. A new leader restarts all timers, so each duration is only a minimum. Called
-        after changes, at most 20 times a second.
-        """
-        ...
-
-    def on_timer(self, key: Any, /) -> Command_co:
-        """Return the command for an expired timer. This must not change the state."""
-        ...
-
-
-@runtime_checkable
 class ForcedState(Protocol):
     """A State that is notified when its cluster is recovered from a backup or a survivor.
 
@@ -350,20 +325,6 @@ class ForcedState(Protocol):
         :param forced_at: microseconds since 1970, by the clock of the machine that forced the new
             cluster. Continue numbering from this value. If fewer than a million numbers are issued
             per second, it exceeds all lost ones, even if a backup is restored twice
-        """
-        ...
-
-
-@runtime_checkable
-class ManyTimersState(Protocol):
-    """A ``TimedState`` with thousands of timers. The leader reads only those that have changed."""
-
-    def changed_timers(self) -> Mapping[Any, float | None] | None:
-        """Return the timers started since the last call, and those that ended, mapped to None.
-
-        Return None if the changes are unknown, as on the first call or after restoring a snapshot;
-        the leader then calls ``timers``. Followers call neither method, so bound whatever you
-        record for this call, and keep it out of snapshots.
         """
         ...
 

@@ -3,17 +3,18 @@
 from typing import Any, Generic, TypeVar, cast, overload
 
 from wraft.core import Call, StateChecks
+from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
 from wraft.core._state_machine.commands import QueryOf
 from wraft.core._state_machine.copying import copy_into
 from wraft.core._state_machine.sessions import (
-    NO_COMMANDS,
     OWNER,
     SessionCommands,
     encode_session_commands,
+    encode_timer_entry,
 )
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.timeline import TIMER_INTERVAL
+from wraft.core._state_machine.timeline import MAX_TIMERS, TIMER_INTERVAL
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core.errors import CommandFailed, NondeterminismError, QueryFailed
 from wraft.core.interfaces import HasApplyState, SnapshotState
@@ -69,11 +70,19 @@ class Replica(Generic[S_co]):
         self._errors: list[Exception] = []
         self.machine.on_failed = self._errors.append
         self._next = 1
+        self._countdowns = Countdowns(limit=MAX_TIMERS)
 
     @property
     def now(self) -> float:
         """The ``Context.now`` of the next command."""
         return self.machine.timeline.now
+
+    @property
+    def deadline(self) -> float:
+        """When the next timer is due, no earlier than ``now``; or ``inf`` if there is none."""
+        timeline = self.machine.timeline
+        self._countdowns.update(timeline, self.now)
+        return max(self.now, min(timeline.deadline, self._countdowns.deadline))
 
     @overload
     def propose(
@@ -140,16 +149,20 @@ class Replica(Generic[S_co]):
         if not 0 <= seconds < float("inf"):
             raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
         end = self.now + seconds
-        time = max(self.now, min(self.machine.timeline.deadline, end))
+        time = min(self.deadline, end)
         while True:
-            self.machine.apply(NO_COMMANDS, time)
+            self._fire_timers(time)
             self._raise_nondeterminism()
             self._raise_failure()
             if time >= end:
                 return
-            deadline = self.machine.timeline.deadline
+            deadline = self.deadline
             # A timer that keeps setting itself in the past fires as often as a leader would allow.
             time = min(end, deadline if deadline > time else time + TIMER_INTERVAL)
+
+    def _fire_timers(self, time: float) -> None:
+        self._countdowns.update(self.machine.timeline, time)
+        self.machine.apply(encode_timer_entry(self._countdowns.expired), time)
 
     def check_unchanged(self) -> None:
         """:raises NondeterminismError: the state was changed since the last command"""

@@ -26,9 +26,9 @@ from pyodide.ffi import create_once_callable, create_proxy, to_js
 
 from chaos.answers import QUEUED, Answer, answer_of
 from chaos.link_faults import LinkFaults
+from tests.keyvalue import KeyValue
 from wraft.core import Call
 from wraft.core.errors import RaftError
-from wraft.core.keyvalue import KeyValue
 from wraft.transport.webrtc._browser.connection import BrowserConnection
 from wraft.web.app import FullRoom, JsElement, PageOptions
 

@@ -55,7 +55,6 @@ from wraft.core._driver.quota import QuotaAlarm
 from wraft.core._driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core._driver.remote_clients import RemoteClient, RemoteClients
 from wraft.core._driver.state_copies import StateCopies
-from wraft.core._driver.state_timers import StateTimers
 from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine.sessions import decode_session_commands
@@ -151,7 +150,6 @@ class Driver:
         "_pumping",
         "_queue",
         "_reads",
-        "_state_timers",
         "_timers",
         "_unreported_write",
         "audit",
@@ -207,7 +205,6 @@ class Driver:
         self._proposals = proposals
         self._queue = queue
         self.clients = RemoteClients()
-        self._state_timers = StateTimers(config, raft, machine, proposals)
         self._log_clock = LogClock(config, raft, machine, wall_clock)
         self.quota = QuotaAlarm(raft, machine)
         self._journal = JournalWriter(config, restored, storage)
@@ -244,7 +241,6 @@ class Driver:
                 self.operations: self.operations.due,
                 self._reads: self._reads.due,
                 self.datagrams: self.datagrams.due,
-                self._state_timers: self._state_timers.due,
                 self._log_clock: self._log_clock.due,
                 self.state_copies: self.state_copies.due,
                 self.corruption: self.corruption.due,
@@ -329,12 +325,11 @@ class Driver:
         The client must be in ``clients``. It gets the outcomes, possibly before this returns.
 
         :raises Stopped: this member has stopped
-        :raises MalformedMessage: the batch names a member as its sender
+        :raises MalformedMessage: the batch names a sender, or has no commands
         :raises StateFailed: this member's replay differed
         """
         self._require_serving()
-        if _names_sender(batch):
-            raise MalformedMessage("a client that is not a member cannot name a sender")
+        _check_client_batch(batch)
         if len(self._inbox) >= MAX_PENDING or len(batch.data) > MAX_PROPOSAL_BYTES:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
@@ -743,7 +738,7 @@ class Driver:
         if type(out.write) is Write and out.write.entries:
             self.corruption.on_written(out.write.entries)
         if self.error is None and self.corruption.repair():
-            self._update_timers()
+            self._log_clock.on_applied(self._now)
             self._take_snapshot(is_repaired=True)
         if self.error is None and raft.wants_snapshot:
             self._take_snapshot()
@@ -822,7 +817,7 @@ class Driver:
             self._applier.apply(entries, out.resolved)
         if machine.error is not None:
             self._on_state_failed(machine.error)
-        self._update_timers()
+        self._log_clock.on_applied(self._now)
         corruption.on_change(self._now)
         is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
@@ -847,10 +842,6 @@ class Driver:
             self._applier.apply(out.apply[:count], out.resolved)
         self.corruption.on_reached(index)
         return out.apply[count:]
-
-    def _update_timers(self) -> None:
-        self._state_timers.on_applied(self._now)
-        self._log_clock.on_applied(self._now)
 
     def _on_state_failed(self, error: str) -> None:
         """Freeze the state until the next start. This member still stores entries and votes."""
@@ -917,11 +908,15 @@ class Driver:
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 
-def _names_sender(batch: Proposed) -> bool:
+def _check_client_batch(proposed: Proposed) -> None:
     try:
-        return bool(decode_session_commands(batch.data).sender)
+        batch = decode_session_commands(proposed.data)
     except UnsupportedVersion:
-        return False  # The caller rejects it for that reason.
+        return  # The caller rejects it for that reason.
+    if batch.sender:
+        raise MalformedMessage("a client that is not a member cannot name a sender")
+    if not batch.commands:  # It could fire timers early.
+        raise MalformedMessage("a client's batch must have a command")
 
 
 # --- the peers that a member needs ----------------------------------------------------------------

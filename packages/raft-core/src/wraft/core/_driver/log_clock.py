@@ -5,7 +5,10 @@ wrong or was set back. In that case, time advances from the log's latest timesta
 clock, so it never goes backwards or stands still.
 
 A ``Context.call_at`` timer fires when an entry reaches its time. If nobody proposes such an entry,
-the leader appends one without commands. The caller supplies both clocks; this module does no I/O.
+the leader appends one without commands. A ``Context.call_later`` timer fires only when such an
+entry names it, after the leader has measured its whole duration within one term.
+
+The caller supplies both clocks; this module does no I/O.
 """
 
 from collections.abc import Callable
@@ -15,8 +18,9 @@ from typing import Final
 from wraft.core._config import Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver.countdowns import MAX_EXPIRED, Countdowns
 from wraft.core._driver.timer_queue import Timed
-from wraft.core._state_machine.sessions import NO_COMMANDS
+from wraft.core._state_machine.sessions import encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import TIMER_INTERVAL
 from wraft.core._types import LEADER, MAX_TIME, Time
@@ -28,7 +32,7 @@ fast, so at full speed the gap could grow forever."""
 _MAX_WAIT: Final = 1.0
 """Seconds until a leader rechecks its wall clock, which jumps after the machine has slept."""
 
-_FOR_TIMERS: Final = Proposed(0, NO_COMMANDS)
+_REQUEST: Final = 0
 """Always the same request, so that the leader ignores it until the last one is applied."""
 
 
@@ -53,6 +57,12 @@ class LogClock(Timed):
         """The latest applied timestamp, in seconds. ``_latest_at`` is when this member saw it."""
         self._latest_at = raft.now
         self._proposed_at = -inf
+        self._countdowns = Countdowns()
+        self._term = 0
+        """The term to which ``_countdowns`` belongs."""
+        self._measured = 0.0
+        """The clock of ``_countdowns``, which omits pauses, as of ``_measured_at``."""
+        self._measured_at = -inf
 
     def stamp(self, now: float) -> Time:
         """Return the ``Entry.time`` for commands that are appended now."""
@@ -64,8 +74,13 @@ class LogClock(Timed):
         if timeline.now > self._extrapolate(now):
             self._latest, self._latest_at = timeline.now, now
         self.deadline = inf
-        if timeline.timers and self._raft.role is LEADER:
-            self.wake_at(max(now + self._wait(now), self._proposed_at + TIMER_INTERVAL))
+        if not timeline.timers or self._raft.role is not LEADER:
+            return
+        if len(self._countdowns.expired) == MAX_EXPIRED:  # More are waiting.
+            self.wake_at(now)
+        else:
+            check_at = min(now + self._wait(now), self._measured_at + TIMER_INTERVAL)
+            self.wake_at(max(now, check_at, self._proposed_at + TIMER_INTERVAL))
 
     def due(self, now: float) -> list[Proposed]:
         """Return the proposal that fires timers, if any is due."""
@@ -74,16 +89,27 @@ class LogClock(Timed):
         self.deadline = inf
         if self._raft.role is not LEADER or self._machine.error is not None:
             return []  # Reset when a new leader applies its first entry.
+        self._measure(now)
         if wait := self._wait(now):
             self.wake_at(now + wait)
             return []
         self._proposed_at = now
         self.wake_at(now + self._config.retry_interval)  # The leader may reject it.
-        return [_FOR_TIMERS]
+        return [Proposed(_REQUEST, encode_timer_entry(self._countdowns.expired))]
+
+    def _measure(self, now: float) -> None:
+        if self._term != self._raft.term:
+            self._term, self._countdowns = self._raft.term, Countdowns()
+        # After a longer gap this member was paused, so nobody could renew a lease.
+        self._measured += min(now - self._measured_at, self._config.election_timeout)
+        self._measured_at = now
+        self._countdowns.update(self._machine.timeline, self._measured)
 
     def _wait(self, now: float) -> float:
         """Return the seconds until a timer is due, or until the next check."""
         left = self._machine.timeline.deadline - self.stamp(now) / 1e6
+        if (end := self._countdowns.deadline) < inf:  # Check often enough to notice a pause.
+            left = min(left, end - self._measured, self._config.election_timeout / 2)
         return 0.0 if left <= 0 else min(left + 0.001, _MAX_WAIT)
 
     def _seconds(self, now: float) -> float:

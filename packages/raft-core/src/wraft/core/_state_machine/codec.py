@@ -87,7 +87,7 @@ class Codec:
         if self._timer_only and type(command) in self._timer_only and not for_timer:
             raise TypeError(
                 f"{type(command).__name__} is timer-only and cannot be proposed: schedule it with "
-                "context.call_at, or call it from another command"
+                "context.call_at or call_later, or call it from another command"
             )
         if self._checks_decimal and not for_timer:
             check_decimal_settings(self._kind)

@@ -394,7 +394,7 @@ def command(method: Any = None, /, **options: Any) -> Any:
         each later parameter: ``since={"note": 2}``
     :param optimistic: if False, a page shows the effect only once the command is committed. This
         extends to commands that call it, and to the pending changes queued behind it
-    :param timer_only: if True, it can run only through ``Context.call_at`` or from another command
+    :param timer_only: if True, it can run only from a timer or from another command
     :raises InvalidState: the method cannot be a command. Errors in its annotations are raised
         later, when a member is created
     """

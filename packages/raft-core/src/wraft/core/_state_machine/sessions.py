@@ -74,6 +74,12 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
         return range(self.first, self.first + len(self.commands))
 
 
+class _TimerEntry(SessionCommands, frozen=True):
+    """An entry without commands. Only a leader can propose one."""
+
+    expired: tuple[Count, ...] = ()
+
+
 class Outcome(Struct, frozen=True, array_like=True, gc=False):
     """APPLIED with the encoded result, FAILED with a message in UTF-8, or EXPIRED."""
 
@@ -110,9 +116,20 @@ _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
 _encode = msgspec.msgpack.Encoder().encode
 _decoder = MsgpackDecoder(SessionCommands)
+_timer_decoder = MsgpackDecoder(_TimerEntry)
 
-NO_COMMANDS: Final = _encode(SessionCommands("", 0, 0, ()))
-"""The data of an entry that only advances the time, so that timers fire."""
+
+def encode_timer_entry(expired: Iterable[int] = ()) -> bytes:
+    """Encode an entry that only advances the time, and fires these ``call_later`` timers."""
+    return _encode(_TimerEntry("", 0, 0, (), expired=tuple(expired)))
+
+
+def expired_timers_in(data: bytes) -> tuple[int, ...]:
+    """Return the timers that an entry without commands names. A malformed one names none."""
+    try:
+        return _timer_decoder.decode(data).expired
+    except msgspec.DecodeError:
+        return ()
 
 
 def encode_session_commands(commands: SessionCommands) -> bytes:

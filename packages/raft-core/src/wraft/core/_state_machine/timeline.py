@@ -1,6 +1,6 @@
-"""The log's clock and the timers of ``Context.call_at``, both part of the replicated state."""
+"""The log's clock and the timers of ``Context``, both part of the replicated state."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from heapq import heapify, heappop, heappush
 from math import inf
 from typing import Any, Final, NamedTuple
@@ -9,7 +9,7 @@ from msgspec import Struct
 
 # All members must apply the log identically, so an existing cluster cannot change these limits.
 
-MAX_TIMERS: Final = 10_000
+MAX_TIMERS: Final = 200_000
 """The maximum number of timers in a state. A command that exceeds it fails."""
 
 MAX_CHAINED: Final = 1000
@@ -24,6 +24,9 @@ class Timer(Struct, frozen=True, array_like=True, gc=False):
 
     when: float
     command: bytes
+    is_duration: bool = False
+    """If True, ``when`` is the duration of a ``call_later``, and the timer is due only once an
+    entry names it (``_driver.countdowns``)."""
 
 
 class Timeline(Struct, array_like=True, dict=True):
@@ -37,7 +40,9 @@ class Timeline(Struct, array_like=True, dict=True):
     timers: dict[int, Timer] = {}
 
     def __post_init__(self) -> None:
-        self._heap = [(timer.when, number) for number, timer in self.timers.items()]
+        self._heap = [
+            (timer.when, number) for number, timer in self.timers.items() if not timer.is_duration
+        ]
         heapify(self._heap)
 
     def copy(self) -> "Timeline":
@@ -46,7 +51,7 @@ class Timeline(Struct, array_like=True, dict=True):
 
     @property
     def deadline(self) -> float:
-        """When the next timer is due, or ``inf`` if there is none."""
+        """When the next ``call_at`` timer is due, or ``inf`` if there is none."""
         heap = self._heap
         while heap and heap[0][1] not in self.timers:
             heappop(heap)
@@ -67,16 +72,19 @@ class Timeline(Struct, array_like=True, dict=True):
                 timers.pop(number, None)
             else:
                 timers[number] = timer
-                heappush(self._heap, (timer.when, number))
+                if not timer.is_duration:
+                    heappush(self._heap, (timer.when, number))
         if len(self._heap) > 2 * len(timers) + 16:
             self._heap = [item for item in self._heap if item[1] in timers]
             heapify(self._heap)
 
-    def take_due(self) -> Iterator[tuple[int, bytes]]:
+    def take_due(self, expired: Iterable[int]) -> Iterator[tuple[int, bytes]]:
         """Remove each timer that is due and yield its number and command, earliest first.
 
         The caller may set timers while iterating. A new timer that is already due is included if it
         is later than the timer that set it. Otherwise it waits for the next call, so this one ends.
+
+        :param expired: ``call_later`` timers, which come last unless they have been cancelled
         """
         first_new, chained, latest = self.next_timer, 0, -inf
         waiting = []
@@ -91,6 +99,9 @@ class Timeline(Struct, array_like=True, dict=True):
             yield number, self.timers.pop(number).command
         for item in waiting:
             heappush(self._heap, item)
+        for number in expired:
+            if timer := self.timers.pop(number, None):
+                yield number, timer.command
 
 
 class Contents(NamedTuple):

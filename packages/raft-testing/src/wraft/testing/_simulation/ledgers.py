@@ -4,7 +4,6 @@
 context, and ``PROGRAMS`` are for rolling updates.
 """
 
-from collections.abc import Hashable, Mapping
 from typing import ClassVar, Final
 
 from msgspec import Struct, msgpack
@@ -76,19 +75,12 @@ class TimedLedger(Ledger):
     def apply(self, command: Append, context: Context) -> int:
         name = command.name
         if name < 0:
-            if -name not in self.running:  # Two leaders have proposed it.
-                return self.names.index(name) + 1
-            self.running.remove(-name)
+            if -name in self.running:  # Otherwise it has fired twice, which ``names`` will show.
+                self.running.remove(-name)
         elif duration_of(name):
             self.running.append(name)
+            context.call_later(duration_of(name), Append, -name)
         return super().apply(command, context)
-
-    def timers(self) -> Mapping[Hashable, float]:
-        return {name: duration_of(name) for name in self.running}
-
-    def on_timer(self, key: Hashable) -> Append:
-        assert isinstance(key, int)
-        return Append(-key)
 
 
 class TimerInvariant:

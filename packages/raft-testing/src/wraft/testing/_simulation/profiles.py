@@ -129,7 +129,7 @@ class Profile(Struct, frozen=True, kw_only=True):
 
     # Clocks and timers
     state_timers: bool = False
-    """The state has timers (``interfaces.TimedState``). Unless clocks jump, none expires early."""
+    """The state has timers (``Context.call_later``). Unless clocks jump, none expires early."""
     state_context: bool = False
     """The state uses its ``Context``, sets timers and refuses commands. Each time a member starts,
     it gets a new wall clock, which may be wrong by years."""

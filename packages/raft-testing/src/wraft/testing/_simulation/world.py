@@ -7,7 +7,6 @@ from random import Random
 
 from wraft.core import PROCESS, Role
 from wraft.core._checks import check_names, check_number, check_type
-from wraft.core.interfaces import TimedState
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._simulation.actors.clients import QueueWriters, Readers, Writers
 from wraft.testing._simulation.actors.data_loss import (
@@ -21,7 +20,7 @@ from wraft.testing._simulation.actors.faults import MemberFaults, Partitions, St
 from wraft.testing._simulation.actors.keepers import Keepers
 from wraft.testing._simulation.actors.operators import Operators, Updates
 from wraft.testing._simulation.cluster import SimulatedCluster
-from wraft.testing._simulation.ledgers import ContextLedger, VersionedLedger
+from wraft.testing._simulation.ledgers import ContextLedger, TimedLedger, VersionedLedger
 from wraft.testing._simulation.profiles import Profile, profile_of
 
 _MAX_STEPS = 5000
@@ -192,9 +191,8 @@ class SimulatedWorld:
     def _have_timers_ended(self) -> bool:
         members, retired = self.cluster.members, self.cluster.retired
         ledgers = [member.ledger for name, member in members.items() if name not in retired]
-        if any(ledger.running for ledger in ledgers if isinstance(ledger, ContextLedger)):
-            return False
-        return not any(ledger.timers() for ledger in ledgers if isinstance(ledger, TimedState))
+        timed = ContextLedger, TimedLedger
+        return not any(ledger.running for ledger in ledgers if isinstance(ledger, timed))
 
     def _run_until(self, reached: Callable[[], bool], goal: str, *, limit_factor: int = 1) -> None:
         cluster = self.cluster

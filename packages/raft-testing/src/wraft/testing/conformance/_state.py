@@ -129,8 +129,8 @@ class StateConformance:
                 replica.advance(1)
         with suppress(CommandFailed):
             for _ in range(_TIMERS_AT_THE_END):
-                if (deadline := replica.machine.timeline.deadline) < inf:
-                    replica.advance(max(deadline - replica.now, 0))
+                if (deadline := replica.deadline) < inf:
+                    replica.advance(deadline - replica.now)
 
     def test_new_states_are_equal(self) -> None:
         assert self.encode(self.make()) == self.encode(self.make()), "make returns different states"

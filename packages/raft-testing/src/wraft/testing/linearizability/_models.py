@@ -63,7 +63,7 @@ Value: TypeAlias = tuple[str, ...]
 
 
 class KeyValueModel(Model[Value, KeyValueInput, str | None]):
-    """Models one key of ``KeyValue``. Each operation returns the previous value.
+    """Models one key of a key/value store. Each operation returns the previous value.
 
     The state is ``(value,)``, or ``()`` without a value.
     """

@@ -47,7 +47,7 @@ class OptimisticState:
                 try:
                     apply(command, context := guess(first_timer=timeline.next_timer))
                     for number, timer in context.timers.items():
-                        timeline.update({number: timer and Timer(timer[0], encode(timer[1]))})
+                        timeline.update({number: timer and _encode_timer(timer)})
                 except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
                     is_hidden = isinstance(error, NotOptimistic)
                     (self._not_optimistic if is_hidden else self._failed).add(change)
@@ -65,6 +65,11 @@ class OptimisticState:
 def copy_contents(contents: Contents) -> Contents:
     """Return a copy that can be modified."""
     return contents._replace(state=copy_of(contents.state), timeline=contents.timeline.copy())
+
+
+def _encode_timer(timer: tuple[float, Any, bool]) -> Timer:
+    when, command, is_duration = timer
+    return Timer(when, encode(command), is_duration)
 
 
 def _copy(value: Any, kind: Any) -> Any:

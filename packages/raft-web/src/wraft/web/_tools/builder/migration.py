@@ -170,13 +170,17 @@ def _check_commands(old: Loaded, new: Any, say: Say) -> None:
 
 
 def _scheduled(release: Loaded, commands: set[str]) -> set[str]:
-    """Return the commands passed to `call_at`. A variable may be any that the code refers to."""
+    """Return the commands passed to timers. A variable may be any that the code refers to."""
 
     def name(node: ast.AST) -> str:
         return getattr(node, "attr", "") or getattr(node, "id", "")
 
     nodes = [node for text in release.files.values() for node in ast.walk(ast.parse(text))]
-    calls = [node for node in nodes if isinstance(node, ast.Call) and name(node.func) == "call_at"]
+    calls = [
+        node
+        for node in nodes
+        if isinstance(node, ast.Call) and name(node.func) in {"call_at", "call_later"}
+    ]
     passed = {name(argument) for call in calls for argument in call.args[1:2] or call.args}
     return passed if passed <= commands else commands.intersection(map(name, nodes))
 

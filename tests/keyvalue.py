@@ -1,11 +1,10 @@
-"""A key/value store as a State. It serves as an example, and is enough for many applications."""
+"""A key/value store, the State of most tests and benchmarks."""
 
 from typing import ClassVar
 
 from msgspec import Struct
 
-from wraft.core._context import Context
-from wraft.core._state_machine.commands import command
+from wraft.core import Context, command
 
 
 class KeyValue(Struct):
