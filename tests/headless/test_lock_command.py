@@ -1,4 +1,4 @@
-"""`wraft lock` runs a command while a lock is held, and `watch` prints changes."""
+"""`wraft lock` runs a command while a lock is held."""
 
 from __future__ import annotations
 
@@ -184,13 +184,6 @@ def test_tokens_rise_after_each_restore_of_a_backup(member: MemberProcess, tmp_p
         member.start()
         tokens.append(token())
     assert tokens[0] < tokens[1] < tokens[2]
-    watch = member.call("watch", "--after", str(tokens[1]))
-    assert (watch.code, "from a backup" in watch.error) == (ExitCode.FAILED, True)
-
-
-def test_a_watch_that_reaches_nobody_fails(member: MemberProcess) -> None:
-    member.kill()
-    assert member.call("watch", "--timeout", "0.000001").code == ExitCode.NOT_RUNNING
 
 
 def test_a_killed_program_takes_its_command_with_it(
@@ -204,17 +197,3 @@ def test_a_killed_program_takes_its_command_with_it(
     holder.process.kill()
     assert holder.process.stdout is not None
     assert holder.process.stdout.read() == ""  # The command had the other end of the pipe.
-
-
-def test_a_watch_prints_each_change(member: MemberProcess, programs: list[Program]) -> None:
-    member.run("put", "config/colour", "red")
-    watch = Program("watch", "config/", "--after", "0", "--data", member.directory)
-    programs.append(watch)
-    assert watch.line() == "put config/colour red\n"
-    member.run("put", "other", "1")
-    member.run("delete", "config/colour")
-    assert watch.line() == "delete config/colour\n"
-    watch.process.send_signal(signal.SIGINT)
-    assert watch.end() == (130, "")
-    changes = member.run("watch", "config/", "--after", "0", "--timeout", "3")
-    assert changes == "put config/colour red\ndelete config/colour\n"

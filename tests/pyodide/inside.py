@@ -13,13 +13,7 @@ LEFT_OUT = (
     "bottomless",  # Deeply nested values overflow the stack of JavaScript.
     "storage_use",  # slow
     *("several_processes", "test_documented"),  # It has no processes,
-    *(
-        "test_blocking",
-        "node_closing",
-        "test_threads",
-        "interrupted_thread",
-        "watch_of_a_thread",
-    ),  # and no threads.
+    *("test_blocking", "node_closing"),  # and no threads.
 )
 """Parts of the names of tests."""
 

@@ -41,10 +41,6 @@ def array_with(levels: int, *fields: bytes) -> bytes:
     return bytes([0x91 + len(fields)]) + b"".join(fields) + b"\x91" * (levels - 1) + b"\x90"
 
 
-def map_with(levels: int) -> bytes:
-    return b"\x81\xa1x" + b"\x91" * (levels - 1) + b"\x90"
-
-
 NOTHING, ZERO, NO_TEXT = b"\x90", b"\x00", b"\xa0"
 
 

@@ -108,10 +108,10 @@ def test_a_lease_ends_one_ttl_after_its_last_renewal(store: Store) -> None:
     store.advance(9)
     assert store.state.progress("bob") == "waiting"
     store.advance(2)
-    assert grant_of(store, "bob")
+    assert grant_of(store, "bob").token
     assert not store.propose(Coordination.renew("ann"))
     assert not store.propose(Coordination.release("ann"))
-    assert grant_of(store, "bob")
+    assert grant_of(store, "bob").token
 
 
 @pytest.mark.parametrize("kind", ["lock", "queue"])
