@@ -37,20 +37,25 @@ TESTS = """
 import sys
 import msgspec
 
-class Counter(msgspec.Struct):
-    def apply(self, command: int) -> None: ...
+def empty():
+    from wraft.core import Context  # only now, for the first test
+
+    class Empty(msgspec.Struct):
+        def apply(self, command: int, context: Context) -> None: ...
+
+    return Empty()
 
 def test_only_the_plugin_is_loaded_without_the_fixture():
     loaded = {name for name in sys.modules if name.startswith(("wraft.", "aiortc"))}
     assert loaded == {"wraft.node", "wraft.node._pytest_plugin"}
 
 async def test_fails(raft_cluster):
-    cluster = await raft_cluster(size=3, state=Counter)
+    cluster = await raft_cluster(size=3, state=empty)
     await cluster.kill(cluster.leader_number)
     assert cluster.running == []
 
 async def test_has_two_clusters(raft_cluster):
-    one, other = [await raft_cluster(size=1, state=Counter) for _ in range(2)]
+    one, other = [await raft_cluster(size=1, state=empty) for _ in range(2)]
     assert one.cluster_key != other.cluster_key
 """
 STATES = """
