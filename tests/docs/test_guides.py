@@ -83,7 +83,7 @@ def test_tokens(reader: Reader) -> None:
     reader.run("token create")
     reader.run("wraft put")
     assert reader.shell("wraft get --data db1 jobs/1") == "new\n"
-    reader.shell(reader.find("wraft put").replace("jobs/", "config/") + "; [ $? = 11 ]")
+    reader.shell(reader.find("wraft put").replace("put jobs/1 new", "status") + "; [ $? = 11 ]")
     (token,) = re.findall(r"\b[0-9a-f]{12}\b", reader.run("token list"))
     reader.shell(re.sub(r"[0-9a-f]{12}", token, reader.find("token revoke")))
     assert "revoked" in reader.run("wraft put", "; [ $? != 0 ]")
