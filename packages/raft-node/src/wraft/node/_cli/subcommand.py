@@ -126,7 +126,7 @@ def _directory(text: str) -> Path:
 
 
 def seconds(text: str) -> float:
-    """Parse a positive number of seconds. Unlike ``click.FloatRange``, it rejects NaN."""
+    """Parse a positive number of seconds. Unlike the range types of click, it rejects NaN."""
     value = float(text)
     if not 0 < value < float("inf"):
         raise ValueError(f"{text} is invalid: the time must be above 0 seconds")
