@@ -13,26 +13,18 @@ LEFT_OUT = (
     "bottomless",  # Deeply nested values overflow the stack of JavaScript.
     "storage_use",  # slow
     *("several_processes", "test_documented"),  # It has no processes,
-    *(
-        "test_blocking",
-        "node_closing",
-        "test_threads",
-        "interrupted_thread",
-        "watch_of_a_thread",
-    ),  # and no threads.
+    *("test_blocking", "node_closing"),  # and no threads.
 )
 """Parts of the names of tests."""
 
 ARGUMENTS = (
     *("-q", "-p", "no:faulthandler", "-o", "cache_dir=build/pyodide-cache"),
     "--timeout=0",  # It has neither signals nor threads. The calling test has a timeout.
-    "--ignore=tests/unit/coordination/test_entry_point.py",  # wraft.node needs processes.
     *("-k", " and ".join(f"not {name}" for name in LEFT_OUT)),
 )
 
 UNITS = "tests/unit/core"
 KIT = "tests/unit/testing"
-COORDINATION = "tests/unit/coordination"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"
 AUTHENTICATION = "tests/unit/transport/webrtc/signalling/test_authentication.py"
