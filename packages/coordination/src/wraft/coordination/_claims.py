@@ -109,7 +109,9 @@ class Claim(ABC):
     async def _release(self, *, done: bool) -> None:
         lease, self._lease = self._lease, None
         if lease is None:
-            raise RuntimeError("it is not held")
+            raise RuntimeError(
+                "it is not held. Call `release` only after `acquire`, not in a block"
+            )
         if not lease.is_alive:
             lease.abandon()
             raise self._lost(lease)
@@ -161,7 +163,8 @@ class Lock(Claim):
     """A lock: `async with cluster.lock("backup") as lock`.
 
     Waiters acquire it in the order of their requests. If the holder dies, the lock is released when
-    its lease expires.
+    its lease expires. A waiter whose lease expires, as it can in an outage, goes to the end of the
+    line.
 
     **If the holder is paused** for longer than its lease (by SIGSTOP or an overloaded machine),
     another program acquires the lock. No distributed lock can prevent this. When the holder

@@ -54,10 +54,12 @@ class Cluster:
 
         :param revision: write only if the key still has this revision, or with 0, only if it does
             not exist
-        :param ttl: delete the key after this many seconds, unless it is set again first
+        :param ttl: delete the key after this many seconds, unless it is set again first. The time
+            starts again whenever the cluster has a new leader
         :raises Conflict: the key has a different revision
         :raises Refused: the key exceeds 32,000 bytes, `ttl` is not above 0, or 100,000 other keys
             have a `ttl`
+        :raises TooLarge: the key and the value exceed about 256 KiB
         """
         written = await self._connection.propose(Coordination.put(key, value, revision, ttl))
         if not written:
@@ -122,7 +124,8 @@ class Cluster:
         The leader is the holder of the lock `name`. If this program loses the lock, the job is
         cancelled, and is started again once the program is re-elected. Waiting continues even while
         the cluster has no majority. Exceptions from the job propagate, so a job that should survive
-        the loss of a majority must catch `NoLeader` and `OutcomeUnknown`.
+        the loss of a majority must catch `NoLeader` and `OutcomeUnknown`, as well as `LockLost`
+        around its own locks and queue items.
         """
         while True:
             lock = self.lock(name, owner=owner)

@@ -39,7 +39,7 @@ class Lease:
     def __init__(self, connection: Connection, ttl: float) -> None:
         self.claim_id = token_hex(12)
         self.was_renewed = False
-        self.why_lost = "the lease was not renewed in time"
+        self.why_lost = "the lease has ended"
         self._connection = connection
         self._ttl = ttl
         self._clock = asyncio.get_running_loop().time
@@ -66,7 +66,7 @@ class Lease:
             try:
                 await self._renew_until_gone()
             except TimeoutError:
-                pass
+                self.why_lost = "the lease was not renewed in time"
             except Exception as error:  # noqa: BLE001 - whatever it is, the holder must be told
                 self.why_lost = f"the lease could not be renewed ({error})"
             self._is_lost = True
