@@ -77,7 +77,8 @@ def test_a_neighbour_sees_the_list_live_and_its_last_state_without_the_server(
         "async () => [{ ...localStorage }, { ...sessionStorage }, await indexedDB.databases()]"
     )
     (copy,) = (key for key in stored[0] if key.startswith("raft-web-daily/"))
-    del stored[0][copy]
+    (listed,) = (key for key in stored[0] if key.startswith("raft-web-viewed/"))  # with its title
+    del stored[0][copy], stored[0][listed]
     assert [word for word in ("Bread", "Milk", "todo") if word in str(stored)] == []
 
 
