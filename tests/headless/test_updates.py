@@ -1,102 +1,135 @@
-"""Three servers are updated while a client writes, as `docs/how_to/updates.md` says."""
+"""Three servers are updated while old and new clients write."""
 
 from __future__ import annotations
 
 import json
-import re
-import threading
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess
 from tests.waiting import wait_until
-from wraft.node._client.command_connection import call_member
 from wraft.node._errors import ExitCode
-from wraft.node._member.requests import Propose
-from wraft.node._service.control_socket import LocalConnector
 
-TUTORIAL = Path(__file__).parents[2] / "docs/how_to/updates.md"
-SELL = b'{"type": "sell", "item": "Tea"}'
+SHOP = """
+from msgspec import Struct
+from wraft.core import Context, command, query
+
+class Shop(Struct):
+    sold: int = 0
+
+    @command
+    def sell(self, context: Context, {count}: int = 1) -> None:
+        self.sold += {count}
+
+    @query
+    def total(self) -> int:
+        return self.sold
+"""
+HOOK = """
+    @staticmethod
+    def migrate_command(command, version):
+        if "count" in command:
+            command["amount"] = command.pop("count")
+        return command
+"""
+SELLER = """
+import os, sys, time
+from shop import Shop
+from wraft.node import Client
+
+count, servers, token = sys.argv[1:]
+with Client(Shop, servers, token, timeout=90) as client:
+    while not os.path.exists("stop"):
+        client.blocking().propose(Shop.sell(int(count)))
+        print(count, flush=True)
+        assert client.blocking().read(Shop.total)
+        time.sleep(0.005)
+"""
 
 
-class Client(threading.Thread):
-    """Sells tea without a pause, at any member that is not being restarted."""
+def release(program: Path, source: str) -> None:
+    (program / "shop.py").write_text(source)
+    subprocess.run([sys.executable, "-m", "wraft", "release", "shop:Shop"], cwd=program, check=True)
 
-    def __init__(self, members: list[MemberProcess]) -> None:
-        super().__init__()
-        self.members = members
-        self.sold: list[int] = []
-        self.errors: list[Exception] = []
-        self._stopped = threading.Event()
 
-    def run(self) -> None:
-        while not self._stopped.is_set():
-            member = self.members[len(self.sold) % len(self.members)]
-            try:
-                result = call_member(LocalConnector(member.directory), Propose(SELL, 30.0))
-                self.sold.append(int(result))
-            except Exception as error:  # noqa: BLE001 - the test fails for any of them
-                self.errors.append(error)
-                return
+def sales_of(program: Path) -> int:
+    return sum(map(int, (program / "sales").read_text().split()))
 
-    def wait_for_sales(self) -> None:
-        """Wait until two more writes have ended: the first may have started before."""
-        count = len(self.sold) + 1
-        wait_until(lambda: bool(self.errors) or len(self.sold) > count)
 
-    def stop(self) -> None:
-        self._stopped.set()
-        self.join()
+def wait_for_sale(program: Path) -> None:
+    before = sales_of(program)
+    wait_until(lambda: sales_of(program) > before)
+
+
+@contextmanager
+def selling(cluster: Cluster, program: Path, count: int) -> Iterator[None]:
+    """Run a client, none of whose calls may fail."""
+    command = [sys.executable, "-c", SELLER, str(count), ",".join(cluster.addresses), cluster.token]
+    with (
+        (program / "sales").open("w") as sales,
+        subprocess.Popen(command, cwd=program, stdout=sales) as seller,
+    ):
+        try:
+            wait_for_sale(program)
+            yield
+            wait_for_sale(program)
+            (program / "stop").touch()
+            assert seller.wait(TIMEOUT) == 0
+        finally:
+            seller.kill()
+
+
+def restart(member: MemberProcess, program: Path) -> None:
+    member.stop()
+    member.program = program
+    member.start()
+    member.run("wait")
+    wait_for_sale(program)
 
 
 @pytest.fixture
-def programs(tmp_path: Path) -> list[Path]:
-    """Directories with the two programs of the tutorial."""
-    steps = TUTORIAL.read_text().partition("\n## Update processes\n")[2]
-    sources = re.findall(r"^```python\n(.*?)^```", steps, re.MULTILINE | re.DOTALL)[:2]
-    directories = [tmp_path / f"version-{number}" for number, _ in enumerate(sources, 1)]
-    for directory, source in zip(directories, sources, strict=True):
-        directory.mkdir()
-        (directory / "shop.py").write_text(source)
-    return directories
+def servers(tmp_path: Path) -> Iterator[Cluster]:
+    cluster = Cluster(tmp_path, "")
+    yield cluster
+    cluster.kill()
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "ending", ["completed", pytest.param("abandoned", marks=pytest.mark.nightly)]
+)
 def test_no_write_fails_while_all_servers_are_updated(
-    new_cluster: Cluster, programs: list[Path]
+    servers: Cluster, tmp_path: Path, ending: str
 ) -> None:
-    old, new = programs
-    members = [new_cluster.member(name, state="shop:Shop") for name in "abc"]
+    (old := tmp_path / "old").mkdir()
+    release(old, SHOP.format(count="count"))
+    shutil.copytree(old, new := tmp_path / "new")
+    release(new, SHOP.format(count="amount") + HOOK)
+    a, b, c = members = [servers.member(name, state="shop:Shop") for name in "abc"]
     for member in members:
         member.program = old
         member.start()
-    members[0].init()
+    a.init()
     for member in members:
         member.run("wait")
-    take_back = '{"type": "take_back", "item": "TEA"}'
-    client = Client(members)
-    client.start()
-    try:
-        for member in members:
-            client.members = [other for other in members if other is not member]
-            client.wait_for_sales()
-            member.stop()
-            member.program = new
-            member.start()
-            member.run("wait")
-            if member is not members[-1]:
-                refused = member.call("propose", take_back)
-                assert refused.code == ExitCode.OUTCOME_UNKNOWN
-                assert (
-                    "needs version 2 of the state, but the cluster uses version 1" in refused.error
-                )
-                assert members[-1].node_id in refused.error
-        wait_until(lambda: all(member.status["state"]["version"] == 2 for member in members))
-        client.wait_for_sales()
-    finally:
-        client.stop()
-    assert client.errors == []
-    assert int(members[0].run("propose", take_back)) >= 0
-    sold = json.loads(members[1].run("state"))["sold"]
-    assert sold == {"tea": len(client.sold) - 1}
+    with selling(servers, old, 2), selling(servers, new, 1):
+        restart(a, new)
+        restart(b, new)
+        refused = a.call("propose", '{"type": "sell", "amount": 5}', "--timeout", "2")
+        assert refused.code == ExitCode.NO_LEADER
+        assert "needs release 2, and the cluster still uses release 1" in refused.error
+        if ending == "completed":
+            restart(c, new)
+        else:
+            restart(a, old)
+            restart(b, old)
+        number = 2 if ending == "completed" else 1
+        wait_until(lambda: all(one.status["state"]["release"] == number for one in members))
+    for member in members:
+        assert json.loads(member.run("state")) == {"sold": sales_of(old) + sales_of(new)}

@@ -17,10 +17,10 @@ from typing import Any, ClassVar
 from tests.product.oracle import BrokenPromise
 from tools.harness.repository import ROOT
 from wraft.core._state_machine.releases import RELEASES, releases_in
+from wraft.core.unstable import Mode
 from wraft.web._tools.builder.history import RECORD, record_of, restore
 from wraft.web._tools.builder.inspection import release_app
 from wraft.web._tools.builder.project import read_app
-from wraft.web._tools.builder.releases import Mode
 
 FIRST, WITH_TIMERS, BROKEN, CORRECTED, RANDOM, FORKED, HEALED = range(7)
 """Up to RANDOM, whose `migrate` is nondeterministic, each follows the one before. FORKED is another
@@ -34,7 +34,8 @@ UNRELATED is the next release and has the same bug, and CLEANED corrects it with
 _ITEMS = {"todo": "todos", "booking": "slots"}
 
 # Later versions set a timer for each addition, and list the pending ones in a field. Each version
-# renames that field. Only a wrong clock makes a timer fire.
+# renames that field. Only a wrong clock makes a timer fire. They also rename an argument of `add`,
+# and fail to convert a command twice.
 _MEMBERS = """
 reminders_{number}: list[int] = []
 stamp: str | int = ""
@@ -55,6 +56,12 @@ def migrate(data: dict[str, object], version: int) -> dict[str, object]:
     for name in [name for name in data if name.startswith("reminders")]:
         data["reminders_{number}"] = data.pop(name)
     return data
+
+@staticmethod
+def migrate_command(command: dict[str, object], version: int) -> dict[str, object]:
+    if version == 1 and command["type"] == "add":
+        command["item_id"] = command.pop("id")
+    return command
 """
 _ON_ADD = "self.reminders_{number}.append(context.call_at(context.now + 1e6, type(self).remind))"
 _STORE_BAD_VALUE = """
@@ -145,6 +152,9 @@ def versions_of(app: str) -> list[Version]:
                 state, page = Path("src", app, "state.py"), Path("src", app, "page.py")
                 if number != MEDDLING:
                     (draft / state).write_text(_edit((first / state).read_text(), number))
+                if app == "todo" and number not in {EDITED, MEDDLING}:
+                    view = Path("src/todo/unsaved.py")
+                    (draft / view).write_text(_follow_rename((first / view).read_text()))
                 if number >= MEDDLING:
                     code = _CARELESS_PAGE.format(items=_ITEMS[app], is_meddling=number == MEDDLING)
                     source = (first / page).read_text()
@@ -168,6 +178,13 @@ def _correct(draft: Path, deployed: list[Path]) -> None:
     copy.write_text(copy.read_text().replace("uuid4().hex", "''"))
 
 
+def _follow_rename(view: str) -> str:
+    view = view.replace(
+        'command, "id", "")', 'command, "id", getattr(change.command, "item_id", ""))'
+    )
+    return view.replace("else room.do.add)", "else lambda id, title: room.do.add(title, id))")
+
+
 def _edit(source: str, number: int) -> str:
     module = ast.parse(source)
     state = [node for node in module.body if isinstance(node, ast.ClassDef)][-1]
@@ -176,6 +193,8 @@ def _edit(source: str, number: int) -> str:
     if number == EDITED:
         add.body[:0] = ast.parse(f"{text} = {text}.upper()").body
         return ast.unparse(module)
+    add.args.args[3].arg = "item_id"
+    add.body[:0] = ast.parse("id = item_id").body
     add.body[:0] = ast.parse(_ON_ADD.format(number=number)).body
     if number in {UNSTORABLE, UNRELATED}:
         add.body += ast.parse(_STORE_BAD_VALUE.format(text=text)).body

@@ -64,7 +64,7 @@ def test_a_bad_file_gets_a_sentence_and_changes_nothing(
     before = stored(window.page)
 
     def saved(app: str, **state: object) -> bytes:
-        return json.dumps({"app": app, "state_version": 0, "state": state}).encode()
+        return json.dumps({"app": app, "release": 0, "state": state}).encode()
 
     for content, sentence in (
         (b"\x89PNG\xff\x00", "was not saved by this page"),
@@ -86,7 +86,7 @@ def test_the_text_of_others_stays_text_and_fits_a_phone(
     window, text = windows[0], "<img src=x>" + "W" * 400
     state = {"name": text, "todos": {'"]': {"title": text, "completed": False}}}
     file = tmp_path / "list.json"
-    file.write_text(json.dumps({"app": "todo", "state_version": 0, "state": state}))
+    file.write_text(json.dumps({"app": "todo", "release": 0, "state": state}))
     window.open("#overview")
     window.page.set_viewport_size({"width": 390, "height": 700})
     window.open_file(file)

@@ -212,7 +212,7 @@ def test_everybody_has_the_same_list_after_three_releases(
     away.open(world.link)
     rows = (*rows, "14 Taxi")
     away.shows(4, *rows)
-    expect(away.by_id("message")).to_contain_text("updated since: “delete”, “3”.")
+    expect(away.by_id("message")).to_contain_text("updated since. It contained 3.")
     expect(away.by_id("message")).to_contain_text("Check the year.")
     away.picture("not-saved")
     away.close()

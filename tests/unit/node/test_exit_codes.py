@@ -11,7 +11,6 @@ from wraft.node._errors import ExitCode, exit_code_of
     [
         (errors.OutcomeUnknown(""), ExitCode.OUTCOME_UNKNOWN),
         (errors.StorageFailed(""), ExitCode.OUTCOME_UNKNOWN),
-        (errors.ClusterVersionTooLow(2, 1, {}), ExitCode.OUTCOME_UNKNOWN),
         (errors.StateFailed(""), ExitCode.FAILED),
         (errors.NoLeader(""), ExitCode.NO_LEADER),
         (errors.Removed(""), ExitCode.REMOVED),

@@ -33,12 +33,12 @@ class Client:
         """Disconnect, as the member sees it."""
         self.rig.driver.clients.remove(self.name, self)
 
-    def put(self, *keys: str, state_version: int = 0) -> Proposed:
+    def put(self, *keys: str) -> Proposed:
         """Propose to set these keys to "v", by default "k", and return the batch."""
         rig = self.rig
         for key in keys or ("k",):
             data = rig.machine.encode_command(KeyValue.put(key, "v"))
-            self.proposals.add(data, rig.now, 5.0, self.results.append, state_version)
+            self.proposals.add(data, rig.now, 5.0, self.results.append)
         batch = self.proposals.take(rig.now, rig.machine.sessions.command_count)
         rig.driver.propose_for(self, batch)
         return batch
@@ -51,6 +51,9 @@ class Client:
         self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
     ) -> None:
         self.again = self.proposals.on_applied(first, outcomes, attempt, proposed_at)
+
+    def on_release(self, number: int) -> None:
+        self.proposals.on_release(number)
 
     def on_snapshot_installed(self) -> None:
         self.proposals.on_snapshot_installed()

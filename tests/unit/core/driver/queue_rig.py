@@ -1,6 +1,6 @@
 """A durable queue whose log, state and storage are in the test's hands."""
 
-from typing import Any, ClassVar
+from typing import Any
 
 from msgspec import Struct
 
@@ -12,20 +12,15 @@ from wraft.core._state_machine.state_machine import StateMachine
 
 
 class Text(Struct, frozen=True):
-    """Append ``text``. Texts that start with "new" need version 2 of the state."""
+    """Append ``text``."""
 
     text: str
-
-    @property
-    def state_version(self) -> int:
-        return 2 if self.text.startswith("new") else 0
 
 
 class Texts(Struct):
     """Lists all texts but "bad"."""
 
     texts: list[str] = []
-    state_version: ClassVar[int] = 2
 
     def apply(self, command: Text, context: Context) -> int:
         if command.text == "bad":
@@ -60,7 +55,6 @@ class QueueRig:
         self.raft = alone().raft
         self.storage = FailingStorage()
         self.machine = StateMachine(Texts(), max_clients=max_clients)
-        self.machine.use_version(1)
         self.results: list[Any] = []
         self._starts = 0
         self.restart()

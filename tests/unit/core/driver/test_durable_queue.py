@@ -15,17 +15,11 @@ from wraft.core._consensus.effects import Proposed
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import NOOP, Entry
 from wraft.core._wire.messages import (
-    NOT_LEADER,
-    TOO_NEW,
-    Answer,
     AppendEntries,
     Forward,
     Removal,
-    StateVersions,
-    encode_versions,
 )
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     CommandFailed,
     OutcomeUnknown,
     Overloaded,
@@ -216,22 +210,6 @@ def test_a_command_that_waits_cannot_be_discarded() -> None:
     assert list(rig.queue.commands.values()) == [item]
 
 
-def test_the_leader_refuses_a_command_that_some_members_do_not_know() -> None:
-    rig = QueueRig()
-    (proposed,) = rig.apply(rig.propose("a", "new", "b"))
-    assert proposed.state_version == 2  # It has a batch of its own.
-    versions = encode_versions(StateVersions(1, {"a": 2, "b": 1}))
-    rig.queue.on_answers([Answer(1, TOO_NEW), Answer(proposed.request, NOT_LEADER)])
-    assert rig.queue.take(0.0, rig.raft) == []
-    rig.queue.on_answers([Answer(proposed.request, TOO_NEW, versions)])
-    rig.queue.on_answers([Answer(proposed.request, TOO_NEW, versions)])
-    error = rig.results[-1]
-    assert isinstance(error, ClusterVersionTooLow)
-    assert (error.needed, error.members) == (2, {"b": 1})
-    rig.apply(*rig.queue.take(0.0, rig.raft))
-    assert rig.texts == ["a", "b"]
-
-
 def test_an_exception_of_a_callback_is_logged(caplog: pytest.LogCaptureFixture) -> None:
     rig = QueueRig()
     (item,) = rig.add("a")
@@ -303,7 +281,7 @@ class ShortTexts(Texts):
 
 def update(rig: QueueRig, state: Texts) -> list[Proposed]:
     snapshot, rig.machine = rig.machine.snapshot(), StateMachine(state)
-    rig.machine.restore(snapshot, 1)
+    rig.machine.restore(snapshot)
     return rig.restart()
 
 
@@ -323,16 +301,6 @@ def test_such_a_command_is_not_refused_if_it_was_applied_before() -> None:
     rig.machine.apply(rig.propose("long").data)
     assert update(rig, ShortTexts()) == []
     assert (rig.texts, rig.queue.commands, rig.storage) == (["long"], {}, {})
-
-
-def test_a_command_of_a_later_version_waits_while_the_program_is_rolled_back() -> None:
-    class Earlier(ShortTexts):
-        state_version = 1
-
-    rig = QueueRig()
-    rig.add("new")
-    assert update(rig, Earlier()) == []
-    assert len(update(rig, Texts())) == 1
 
 
 def test_a_member_that_cannot_apply_the_log_neither_proposes_nor_refuses() -> None:

@@ -19,15 +19,11 @@ from wraft.core._wire.messages import (
     FAILED,
     NOT_LEADER,
     OVERLOADED,
-    TOO_NEW,
     UNKNOWN,
     Answer,
     AnswerStatus,
-    StateVersions,
-    encode_versions,
 )
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     NoLeader,
     OutcomeUnknown,
     Overloaded,
@@ -352,33 +348,10 @@ TestAnyOrder = AnyOrder.TestCase
 TestAnyOrder.settings = settings(max_examples=50, stateful_step_count=30)
 
 
-# --- Commands that need a newer version of the state than the cluster may use --------------------
-
-
-def test_a_command_that_the_leader_may_refuse_has_its_own_batch() -> None:
-    rig = Rig()
-    proposals = Proposals(rig.config, "me", first=1)
-    answers: list[Outcome | RaftError] = []
-    for version in (0, 0, 2, 2, 0):
-        proposals.add(b"x", 0.0, 5.0, answers.append, version)
-    taken = [proposals.take(0.0, 0) for _ in range(4)]
-    assert [each.request for each in taken] == [1, 3, 4, 5]
-    assert [each.state_version for each in taken] == [0, 2, 2, 0]
-    assert [each.state_version for each in proposals.retry_all(1.0)] == [0, 2, 2, 0]
-    versions = encode_versions(StateVersions(1, {"a": 2, "b": 1}))
-    proposals.on_answers([Answer(3, TOO_NEW, versions), Answer(3, TOO_NEW, versions)])
-    proposals.on_answers([Answer(4, TOO_NEW, b"rubbish")])
-    refused, other = answers
-    assert isinstance(refused, ClusterVersionTooLow)
-    assert (refused.needed, refused.version, refused.members) == (2, 1, {"b": 1})
-    assert isinstance(other, ClusterVersionTooLow)
-    assert len(proposals) == 3
-
-
 def test_commands_that_are_given_up_before_they_have_a_batch_leave_nothing() -> None:
     proposals = Proposals(Rig().config, "me", first=1)
     answers: list[Outcome | RaftError] = []
-    proposals.add(b"x", 0.0, 1.0, answers.append, 2)
+    proposals.add_many([b"x"], 0.0, 1.0, lambda _: None, sender="other")
     proposals.due(2.0)
     proposals.add(b"y", 2.0, 1.0, answers.append)
-    assert proposals.take(2.0, 0).state_version == 0
+    assert decode_session_commands(proposals.take(2.0, 0).data).sender == ""

@@ -16,9 +16,9 @@ from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import (
     APPLIED,
+    FAILED,
     NOT_LEADER,
     OVERLOADED,
-    TOO_NEW,
     UNKNOWN,
     Answer,
     AppendEntries,
@@ -26,7 +26,7 @@ from wraft.core._wire.messages import (
     ForwardReply,
     InstallSnapshot,
 )
-from wraft.core.errors import ClusterVersionTooLow, OutcomeUnknown, Overloaded, Stopped
+from wraft.core.errors import OutcomeUnknown, Overloaded, Stopped
 
 DONE = Outcome(APPLIED, b"\xc0")
 
@@ -255,15 +255,8 @@ def test_a_command_that_this_member_cannot_read_does_not_reach_the_log() -> None
     client = Client("client", rig)
     last = rig.raft.log.last_index
     rig.driver.propose_for(client, Proposed(7, b"\xc1"))
-    assert [(answer.request, answer.status) for answer in client.refusals] == [(7, TOO_NEW)]
+    assert [(answer.request, answer.status) for answer in client.refusals] == [(7, FAILED)]
     assert rig.raft.log.last_index == last
-
-
-def test_the_leader_refuses_a_command_that_needs_a_newer_state() -> None:
-    rig = alone()
-    client = Client("client", rig)
-    client.put(state_version=9)
-    assert [type(result) for result in client.results] == [ClusterVersionTooLow]
 
 
 def test_a_stopped_member_takes_no_batches() -> None:

@@ -13,13 +13,15 @@ from unittest.mock import Mock, patch
 import pytest
 from msgspec import Struct
 
+from tests.unit.core.tills import NewTill, Till, as_releases
 from tests.unit.node.client.members import Members, cluster
 from tests.unit.node.member.test_requests import failure, result
 from tests.unit.node.store import Store
 from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import eventually
 from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
-from wraft.core.errors import ClusterVersionTooLow, InvalidState
+from wraft.core.errors import InvalidState
+from wraft.core.unstable import releases_of
 from wraft.node import Client, ClientRejected, PermissionDenied, Rights
 from wraft.node._member.requests import RunQuery
 from wraft.node._service.messages import Ask, encode
@@ -76,9 +78,8 @@ class Tickets(Struct):
 
 class NewTickets(Tickets):
     app_name: ClassVar[str] = "Tickets"
-    state_version: ClassVar[int] = 1
 
-    @command(since=1)
+    @command
     def give_back(self, context: Context) -> None:
         self.left += 1
 
@@ -88,10 +89,14 @@ class NewTickets(Tickets):
 
 
 class NotedTickets(NewTickets):
-    @command(since={"note": 1})
+    @command
     def buy(self, context: Context, count: int, note: str = "") -> int:
         self.left -= count
         return self.left
+
+
+as_releases(Tickets, NewTickets)
+as_releases(Tickets, NotedTickets)
 
 
 def client_of(members: Members, token: str = "", state: Any = Tickets) -> Client[Any]:
@@ -281,7 +286,8 @@ async def test_a_client_that_hides_a_commands_version_stops_no_older_member(sent
         async with Client(NewTickets, members.addresses[2], token, timeout=60) as client:
             await client.read(NewTickets.sold)
             lie = patch.object(client._codec, "encode_command", return_value=encode(sent))
-            with lie, pytest.raises(ClusterVersionTooLow):
+            unchecked = patch.object(client._batches._proposals, "is_ahead", new=False)
+            with lie, unchecked, pytest.raises(Refused, match="another version"):
                 await client.propose(Tickets.buy(1))
             await client.propose(Tickets.buy(1))
         await eventually(lambda: all(one.node.state.left == 999 for one in members.members))
@@ -294,16 +300,37 @@ async def test_old_and_new_clients_work_throughout_a_rolling_update(tmp_path: Pa
         old = await servers.client(Rights(propose=True))
         program[0] = NewTickets
         new: Client[Any] = await servers.client(Rights(propose=True))
+        too_new = asyncio.create_task(new.propose(NewTickets.give_back()))
         for number in range(3):
-            mixed = new.propose(NewTickets.give_back()), new.propose(NewTickets.buy(1))
-            too_new, valid = await asyncio.gather(*mixed, return_exceptions=True)
-            assert (type(too_new), valid) == (ClusterVersionTooLow, 999 - 2 * number)
+            assert await new.propose(NewTickets.buy(1)) == 999 - 2 * number
+            assert not too_new.done()
             assert await old.propose(Tickets.buy(1)) == await old.read(Tickets.remaining)
             await servers.stop(number)
             await servers.restart(number)
             await servers.wait_until_equal()
-            assert await new.read(NewTickets.sold) == 2 * (number + 1)
-        await servers.wait_for(lambda: servers.leader.status().state.version)
-        await new.propose(NewTickets.give_back())
+            if number == 2:
+                await too_new
+            assert await new.read(NewTickets.sold) == (2, 4, 5)[number]
         assert await old.read(Tickets.remaining) == 995
         assert json.loads(servers.leader.admin.export_json())["left"] == 995
+
+
+async def test_a_client_without_the_saved_releases_is_not_mistaken_for_an_old_one() -> None:
+    class Copied(NewTill):
+        pass
+
+    assert releases_of(Copied).number == 1
+    async with cluster(state=NewTill) as members:
+        with pytest.raises(ClientRejected, match="none of the releases"):
+            await client_of(members, state=Copied).__aenter__()
+
+
+@pytest.mark.slow
+async def test_a_waiting_member_answers_each_client_in_its_own_terms() -> None:
+    async with cluster(3, iter([Till(), Till(), NewTill()]).__next__) as members:
+        address = members.addresses[2], members.token
+        async with Client(Till, *address) as old, Client(NewTill, *address) as new:
+            await old.propose(Till.pay(2))
+            for client, asked, answer in (old, Till.euros, 2), (new, NewTill.cents, 200):
+                ask, decode = client._prepare(asked)  # `read` would try the other members.
+                assert decode(await client._queries.ask(ask)) == answer

@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from tests.keyvalue import KeyValue
+from tests.unit.core.tills import as_releases
 from wraft.core import Config, Context, InvalidConfig, Node, name_of
 from wraft.core._types import CLOSED
 from wraft.core.errors import InvalidState
@@ -81,32 +82,33 @@ class Sum(Struct):
         self.total += number
 
 
-class Doubled(Sum):
-    app_name: ClassVar[str] = "Sum"
-
-    def apply(self, number: int, context: Context) -> None:
-        self.total += 2 * number
-
-
 @pytest.mark.real_clock
 async def test_a_restart_after_a_clean_shutdown_replays_nothing(tmp_path: Path) -> None:
-    for state, total in ((Sum(), 1), (Doubled(), 3), (Sum(), 4)):
+    applied = 0
+    for state, total in ((Sum(), 1), (Sum(), 2), (Sum(), 3)):
         transport = MemoryNetwork().transport()
         async with Member(state, KEY, transport=transport, data_directory=tmp_path) as member:
+            assert member.node.status().snapshot_index >= applied
             if not member.node.status().voters:
                 await member.init(alone=True)
             await member.node.propose(1)
             assert state.total == total
+            applied = member.node.status().applied_index
 
 
 async def test_a_program_whose_version_is_not_in_use_can_be_rolled_back() -> None:
     class Renamed(Struct):
         app_name: ClassVar[str] = "Sum"
-        state_version: ClassVar[int] = 1
         amount: int = 0
 
         def apply(self, number: int, context: Context) -> None:
             self.amount += number
+
+        @staticmethod
+        def migrate(data: dict[str, int], version: int) -> dict[str, int]:
+            return {"amount": data["total"]}
+
+    as_releases(Sum, Renamed)
 
     network, storage = MemoryNetwork(), MemoryStorage()
     async with Member(Sum(), KEY, transport=network.transport(), config=FAST) as old:

@@ -165,7 +165,11 @@ async def test_a_cheap_watch_skips_results_only_in_a_flood_of_writes(
         async def watch() -> None:
             while seen[-1] != m.encode("200"):
                 digest = m.digest_of(seen[-1])
-                seen.append(await queries.wait_for_change(query, m.encode(query), digest))
+                seen.append(
+                    await queries.wait_for_change(
+                        m.Ask(0, m.encode(query), True, type(query).__name__, digest)
+                    )
+                )
 
         watching = asyncio.create_task(watch())
         for _ in range(200):

@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import errors
-from wraft.web._shell.ui.errors import error_screen, failed_write
+from wraft.web._shell.ui.errors import error_screen, failed_write, obsolete_change
 
 
 @pytest.mark.parametrize(
@@ -56,3 +56,11 @@ def test_every_error_has_a_sentence(error: Exception, text: str) -> None:
     assert "developer" in sentence or str(error) not in sentence
     assert sentence.endswith(".")
     assert ".." not in sentence
+
+
+def test_a_dropped_change_is_described_by_what_was_entered() -> None:
+    expense = {"text": "Taxi", "amount": 12, "payer": f"person:{'a' * 16}", "is_paid": True}
+    command = {"type": "save", "id": "0" * 16, "expense": expense}
+    assert obsolete_change(command, is_unknown=False).endswith("since. It contained “Taxi”, 12.")
+    assert obsolete_change([*range(99)], is_unknown=False).endswith("4, 5 and more.")
+    assert obsolete_change({"type": "clear"}, is_unknown=False).endswith("updated since.")

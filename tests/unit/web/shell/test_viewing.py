@@ -118,15 +118,9 @@ async def test_it_opens_offline_until_the_link_is_replaced(screen: Screen) -> No
     assert (screen.total(), screen.browser.area.items) == (6, {})
 
 
-@pytest.mark.parametrize(
-    "configuration, sentence",
-    [({"app": "chess"}, "another app"), ({"state_version": 1}, "version")],
-)
-async def test_it_shows_nothing_that_it_cannot_apply(
-    screen: Screen, configuration: dict[str, Any], sentence: str
-) -> None:
-    screen.keepers.has(1, **configuration)
-    assert sentence in screen.error
+async def test_it_shows_nothing_that_it_cannot_apply(screen: Screen) -> None:
+    screen.keepers.has(1, app="chess")
+    assert "another app" in screen.error
     assert screen.browser.page.screen == "error"
 
 

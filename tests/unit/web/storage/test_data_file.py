@@ -3,7 +3,7 @@
 import json
 from dataclasses import dataclass, field
 from math import inf
-from typing import Any, ClassVar
+from typing import Any
 
 import msgspec
 import pytest
@@ -11,6 +11,7 @@ from msgspec import Struct
 
 from booking.state import Plan, Slot
 from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core.unstable import releases_of
 from wraft.web._shell.storage.data_file import BadFile, decode_file, encode_file
 
 
@@ -20,7 +21,6 @@ class Todo(Struct):
 
 
 class TodoState(Struct):
-    state_version: ClassVar[int] = 2
     todos: dict[str, Todo] = {}
     revision: int = 0
     name: str = ""
@@ -64,7 +64,7 @@ class OwnSnapshots:
 )
 def test_a_file_gives_back_its_state(state: Any, parts: str) -> None:
     text = encode_file("app", Contents(state, Timeline()))
-    assert json.loads(text).keys() == {"app", "state_version", "now", *parts.split()}
+    assert json.loads(text).keys() == {"app", "release", "now", *parts.split()}
     assert repr(decode_file(text, "app", type(state)()).state) == repr(state)
 
 
@@ -72,11 +72,11 @@ FIELDS = msgspec.to_builtins(TodoState(name="Shop"))
 
 
 def file(**changes: object) -> str:
-    return json.dumps({"app": "todo", "state_version": 2, "state": FIELDS, **changes})
+    return json.dumps({"app": "todo", "release": 2, "state": FIELDS, **changes})
 
 
 def test_a_file_of_an_older_version_gets_the_defaults_of_new_fields() -> None:
-    assert decode_file(file(state_version=0, state={}), "todo", TodoState()).state == TodoState()
+    assert decode_file(file(release=0, state={}), "todo", TodoState()).state == TodoState()
 
 
 class Renamed(Struct):
@@ -84,11 +84,12 @@ class Renamed(Struct):
 
 
 class Migrated(Renamed):
-    state_version: ClassVar[int] = 1
-
     @staticmethod
     def migrate(data: dict[str, Any], version: int) -> dict[str, Any]:
         return {"numbers": data["values"]}
+
+
+releases_of(TodoState).number = releases_of(Migrated).number = 2
 
 
 @pytest.mark.parametrize("number", [0.5, inf], ids=["state", "snapshot"])
@@ -109,8 +110,8 @@ def test_a_file_with_a_renamed_field_is_refused_or_migrated(number: float) -> No
         pytest.param(file().replace('"Shop"', "[" * 30_000), "not saved by this", id="deep"),
         (file(app="booking"), "another app, “booking”"),
         pytest.param(file(app="x" * 10_000), "another app", id="long"),
-        (file(state_version=3), "A newer version"),
-        ('{"app": "todo", "state_version": 2}', "damaged"),
+        (file(release=3), "A newer version"),
+        ('{"app": "todo", "release": 2}', "damaged"),
         (
             file(state={**FIELDS, "todos": []}),
             "damaged .Expected `object`, got `array` - at `..todos`",

@@ -156,9 +156,9 @@ class ClientPort:
         return self._driver.machine.sessions.command_count
 
     @property
-    def state_version(self) -> int:
-        """The version of the state that the cluster uses."""
-        return self._driver.machine.version
+    def release(self) -> int:
+        """The value for the client to pass to ``Proposals.on_release``."""
+        return self._driver.machine.active_version
 
     @property
     def cluster(self) -> tuple[str, int]:
@@ -173,13 +173,13 @@ class ClientPort:
         header = Header(configuration.cluster, survivor=configuration.survivor)
         return header.cluster_id, configuration.forced_at
 
-    def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
+    def propose(self, request: RequestId, data: bytes) -> None:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.
 
         :raises Stopped: this member has stopped
         :raises StateFailed: this member's replay differed
         """
-        self._driver.propose_for(self._client, Proposed(request, data, state_version))
+        self._driver.propose_for(self._client, Proposed(request, data))
 
     def close(self) -> None:
         """Unregister the client. Commands that it has proposed may still be applied."""

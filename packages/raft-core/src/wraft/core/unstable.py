@@ -42,6 +42,7 @@ from wraft.core._types import (
     FirstNumber,
     Index,
     Name,
+    Release,
     RequestId,
     Term,
     format_bytes,
@@ -77,9 +78,13 @@ if TYPE_CHECKING:
         KeeperState,
         is_removed,
     )
-    from wraft.core._node import finish, latest_entries
+    from wraft.core._node import active_state, finish, latest_entries, run_query
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
+    from wraft.core._releasing import ReleaseError
+    from wraft.core._releasing.folder import discard_releases, discarded_in, write_files
+    from wraft.core._releasing.release import Mode, release_state, restore_releases
     from wraft.core._state_machine.codec import Codec
+    from wraft.core._state_machine.conversion import Converter
     from wraft.core._state_machine.copying import copy_of
     from wraft.core._state_machine.cycles import require_acyclic
     from wraft.core._state_machine.introspection import (
@@ -91,7 +96,6 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.releases import (
         RELEASE_NAME,
         RELEASES,
-        extract,
         read_release,
         release_name,
         releases_in,
@@ -121,9 +125,13 @@ else:
             "MAX_FETCH_BYTES",
             "is_removed",
         ],
-        "_node": ["finish", "latest_entries"],
+        "_node": ["active_state", "finish", "latest_entries", "run_query"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
+        "_releasing": ["ReleaseError"],
+        "_releasing.folder": ["discard_releases", "discarded_in", "write_files"],
+        "_releasing.release": ["Mode", "release_state", "restore_releases"],
         "_state_machine.codec": ["Codec"],
+        "_state_machine.conversion": ["Converter"],
         "_state_machine.copying": ["copy_of"],
         "_state_machine.cycles": ["require_acyclic"],
         "_state_machine.introspection": [
@@ -135,7 +143,6 @@ else:
         "_state_machine.releases": [
             "RELEASES",
             "RELEASE_NAME",
-            "extract",
             "read_release",
             "release_name",
             "releases_in",

@@ -90,7 +90,6 @@ class ExitCode(IntEnum):
 _OF_ERRORS = (
     (errors.OutcomeUnknown, ExitCode.OUTCOME_UNKNOWN),
     (errors.StorageFailed, ExitCode.OUTCOME_UNKNOWN),
-    (errors.ClusterVersionTooLow, ExitCode.OUTCOME_UNKNOWN),  # An earlier attempt may be in flight.
     (errors.NoLeader, ExitCode.NO_LEADER),
     (errors.Removed, ExitCode.REMOVED),
     (errors.Superseded, ExitCode.SUPERSEDED),

@@ -429,8 +429,8 @@ class _Room:
 
     @property
     def optimistic_state(self) -> Any:
-        machine, now = self._visit.replica.machine, self._visit.replica.now
-        guess = partial(Guess, self.me.id, now, machine.version, is_owner=self.is_owner)
+        now = self._visit.replica.now
+        guess = partial(Guess, self.me.id, now, is_owner=self.is_owner)
         copy = partial(copy_contents, self.contents)
         return (self._optimistic.of(copy, self.changes, guess) or self).state
 

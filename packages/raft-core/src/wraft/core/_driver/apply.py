@@ -5,8 +5,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from msgspec import Struct
 
 from wraft.core._consensus.configuration import decode_configuration
-from wraft.core._consensus.effects import Applied, ApplyFailed, Input
+from wraft.core._consensus.effects import Applied, ApplyFailed, Input, UpgradeOffered
 from wraft.core._consensus.log import Snapshot
+from wraft.core._consensus.state import RaftState
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.proposals import Proposals
 from wraft.core._driver.remote_clients import RemoteClients
@@ -55,6 +56,7 @@ class Applier(Struct, frozen=True):
             self.proposals.on_snapshot_installed()
             self.queue.on_snapshot_installed()
             self.clients.on_snapshot_installed()
+            self._announce_release()
 
     def apply(  # noqa: C901, PLR0912 - the hot path: no more calls
         self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
@@ -66,6 +68,7 @@ class Applier(Struct, frozen=True):
             try:
                 if entry.kind != COMMAND and entry.kind != SKIPPED:  # noqa: PLR1714 - builds no tuple
                     _apply_configuration(entry, machine)
+                    self._announce_release()
                     continue
                 started = clock()
                 client, first, outcomes = _apply_commands(entry, machine)
@@ -96,25 +99,38 @@ class Applier(Struct, frozen=True):
                         remote.append((origin, Answer(request, outcome.status, outcome.data)))
         if remote:
             self.put(Applied(tuple(remote)))
-        if machine.program is not machine.own and entries:
-            self._update_state(entries[-1].index)
 
-    def _update_state(self, applied: Index) -> None:
+    def prepare_switch(self, raft: RaftState) -> None:
+        """While an earlier release is active, migrate a copy of the state and offer this member's.
+
+        A process does so once, as a trial. If ``migrate`` fails, only this member stops.
+        """
+        machine, old, new = self.machine, raft.configuration.release, self.machine.own.release
+        may_offer = old == machine.release and old != new and raft.code.upgrade != (old, new)
+        if machine.error is not None or (machine.is_lazy and not may_offer):
+            return
         try:
-            self.machine.update_state()
+            machine.update_state()
         except UnsupportedVersion as error:
-            if self.machine.error is None:
-                self._stop(applied, str(error), error)
+            self._stop(raft.applied_index, str(error), error)
+            return
+        if may_offer and old and new:
+            self.put(UpgradeOffered(old, new))
 
     def _stop(self, applied: Index, message: str, error: RaftError) -> None:
         self.machine.error = message
         self.machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
         self.put(ApplyFailed(applied))
+        self._announce_release()
+
+    def _announce_release(self) -> None:
+        self.proposals.on_release(self.machine.active_version)
+        self.clients.on_release(self.machine.active_version)
 
 
 def install(snapshot: Snapshot, machine: StateMachine) -> None:
     """:raises UnsupportedVersion: the snapshot cannot be read"""
-    machine.restore(snapshot.data, snapshot.configuration.state_version)
+    machine.restore(snapshot.data)
     machine.quota_bytes = snapshot.configuration.quota_bytes
 
 
@@ -158,10 +174,9 @@ def _apply_commands(entry: Entry, machine: StateMachine) -> tuple[str, int, list
 
 
 def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
-    """Apply a configuration's state version, release and quota, and any new generation."""
+    """Apply a configuration's release and quota, and any new generation."""
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
-        machine.upgrade_to(configuration.state_version)
         machine.use_release(configuration.release)
         machine.quota_bytes = configuration.quota_bytes
         machine.timeline.cluster = configuration.cluster
@@ -174,16 +189,12 @@ def split_forwarded(
 ) -> tuple[Forward, list[Answer], dict[RequestId, UnsupportedVersion]]:
     """Split a peer's proposals into new ones, answers to duplicates, and errors.
 
-    A proposal yields an error if this member could not apply it, even though its proposer did not
-    declare that it needs a newer version of the state.
+    A proposal yields an error if this member could not apply it.
     """
     new = []
     answers = []
     errors = {}
     for proposal in message.proposals:
-        if proposal.state_version > machine.supported_version:
-            new.append(proposal)  # The leader rejects it.
-            continue
         try:
             outcomes = machine.known_outcomes(proposal.data)
         except UnsupportedVersion as error:

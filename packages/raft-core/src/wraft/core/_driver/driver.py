@@ -35,7 +35,7 @@ from wraft.core._consensus.effects import (
     Write,
 )
 from wraft.core._consensus.extensions.amnesia import own_incarnation
-from wraft.core._consensus.extensions.state_versions import outdated_members, refuse_too_new
+from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.membership.bootstrap import awaits_voters
 from wraft.core._consensus.raft import Raft
@@ -73,6 +73,7 @@ from wraft.core._types import (
 )
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import (
+    FAILED,
     OVERLOADED,
     Answer,
     Datagrams,
@@ -202,6 +203,8 @@ class Driver:
         self.clock = clock
         self._config = config
         self.machine = machine
+        machine.is_lazy = not config.switch_immediately
+        raft.code.release = machine.own.release
         self._proposals = proposals
         self._queue = queue
         self.clients = RemoteClients()
@@ -234,7 +237,6 @@ class Driver:
             clock=clock,
             on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
         )
-        self._offer_version()
         self._timers = TimerQueue(
             {
                 proposals: proposals.due,
@@ -271,16 +273,13 @@ class Driver:
     @property
     def compaction_error(self) -> str | None:
         """Why this member takes no snapshots, or None."""
-        return self.machine.unstorable or self.corruption.dispute or self._compaction.error
+        return self.machine.unstorable or self._compaction.error
 
     # --- clients -------------------------------------------------------------------------------
 
-    def submit(
-        self, command: bytes, timeout: float, done: Done, state_version: int = 0
-    ) -> RequestId:
+    def submit(self, command: bytes, timeout: float, done: Done) -> RequestId:
         """Propose an encoded command. ``done`` is called once, possibly before this returns.
 
-        :param state_version: the version of the state that the command needs
         :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
             not called
         """
@@ -288,11 +287,11 @@ class Driver:
             self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals, in_use = self._proposals, self.machine.version
+        proposals = self._proposals
         if self._pumping:  # The running pump will take it in another step.
-            return proposals.add(command, self._now, timeout, done, state_version, in_use=in_use)
+            return proposals.add(command, self._now, timeout, done)
         now = self.clock()
-        request = proposals.add(command, now, timeout, done, state_version, in_use=in_use)
+        request = proposals.add(command, now, timeout, done)
         if len(proposals.pending) == 1:
             self._pump()
         elif proposals.is_ready():
@@ -304,17 +303,14 @@ class Driver:
         commands: Sequence[bytes],
         timeout: float,
         done: AllDone,
-        state_version: int = 0,
         sender: str = "",
     ) -> range:
         """Propose encoded commands in one entry. Otherwise like ``submit``."""
         self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals, in_use, now = self._proposals, self.machine.version, self.clock()
-        requests = proposals.add_many(
-            commands, now, timeout, done, state_version, in_use=in_use, sender=sender
-        )
+        proposals, now = self._proposals, self.clock()
+        requests = proposals.add_many(commands, now, timeout, done, sender=sender)
         if proposals.is_ready():
             self._pump()
         return requests
@@ -333,15 +329,11 @@ class Driver:
         if len(self._inbox) >= MAX_PENDING or len(batch.data) > MAX_PROPOSAL_BYTES:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
-        outcomes = None
-        if batch.state_version <= self.machine.supported_version:  # Or the leader rejects it.
-            try:
-                outcomes = self.machine.known_outcomes(batch.data)
-                if (needed := self.machine.later_version_in(batch.data)) > batch.state_version:
-                    batch = Proposed(batch.request, batch.data, needed)  # A client may lie.
-            except UnsupportedVersion:
-                client.on_answers([refuse_too_new(self.raft, batch.request)])
-                return
+        try:
+            outcomes = self.machine.known_outcomes(batch.data)
+        except UnsupportedVersion as error:
+            client.on_answers([_refuse_unreadable(batch.request, error)])
+            return
         if outcomes is None:
             self.clients.on_proposed(client, batch)
             self._inbox.append(batch)
@@ -391,7 +383,7 @@ class Driver:
     def request_snapshot(self, *, accept_replay: bool = False) -> None:
         """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
         if accept_replay:
-            self.corruption.accept_replay()
+            self.machine.replay_error = None
         self.raft.wants_snapshot, self.is_routine = True, False
         self.tick()
 
@@ -409,7 +401,7 @@ class Driver:
 
     def export_json(self) -> bytes:
         """See ``Admin.export_json``."""
-        state = self.machine.state
+        state = self.machine.program.state if self.machine.is_lazy else self.machine.state
         try:
             return export_json(state)
         except Exception as error:  # The user's values.
@@ -562,7 +554,7 @@ class Driver:
         for request, error in errors.items():
             self._drop(peer, error)
             if self.raft.role is Role.LEADER:
-                answers.append(refuse_too_new(self.raft, request))
+                answers.append(_refuse_unreadable(request, error))
         if answers:
             self._inbox.append(Applied(tuple((peer, answer) for answer in answers)))
         return new
@@ -735,14 +727,11 @@ class Driver:
         if raft.configuration_index != self.audit.index:
             self.audit.update()
         self._carry_out(out)
-        if type(out.write) is Write and out.write.entries:
-            self.corruption.on_written(out.write.entries)
         if self.error is None and self.corruption.repair():
             self._log_clock.on_applied(self._now)
             self._take_snapshot(is_repaired=True)
         if self.error is None and raft.wants_snapshot:
             self._take_snapshot()
-        self._offer_version()
         self.quota.check()
         if out.replies:
             self._inbox += self.operations.on_replies(out.replies, self.clock())
@@ -754,16 +743,6 @@ class Driver:
             self._fail_stuck_proposals(self.machine.error)
         if raft.removed:
             self._halt_removed()
-
-    def _offer_version(self) -> None:
-        """Set the state version that this member announces."""
-        raft, version = self.raft, self.machine.supported_version
-        if not self.corruption.may_raise_version:
-            version = min(version, raft.configuration.state_version)
-        if version != raft.versions.own:
-            raft.versions.own = version
-            raft.reconsider_members()
-            self._inbox.append(PeersChanged(raft.connected))  # for a step that announces it
 
     def _update_needed_peers(self) -> None:
         if self._on_needed_peers is not None:
@@ -798,7 +777,6 @@ class Driver:
             self._apply(out)
         if out.answers:
             self._proposals.on_answers(out.answers)
-            self._queue.on_answers(out.answers)
             self.clients.on_answers(out.answers)
         if out.reads:
             self._reads.on_ready(out.reads)
@@ -809,12 +787,13 @@ class Driver:
         machine, corruption, entries = self.machine, self.corruption, out.apply
         if out.install is not None:
             self._applier.install(out.install)
-            index = out.install.index
-            corruption.on_installed(index, self._journal.evidence.get(index, 0))
+            corruption.on_installed()
         if 0 < corruption.stop_at <= self.raft.applied_index:
             entries = self._apply_until_digest(out)
         if machine.error is None:
             self._applier.apply(entries, out.resolved)
+        if machine.program is not machine.own:
+            self._applier.prepare_switch(self.raft)
         if machine.error is not None:
             self._on_state_failed(machine.error)
         self._log_clock.on_applied(self._now)
@@ -885,7 +864,7 @@ class Driver:
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Pass the algorithm a snapshot of the state at its applied index."""
         self.raft.wants_snapshot = False
-        if self.state_error or self.corruption.refusal or self.corruption.dispute:
+        if self.state_error or self.corruption.refusal:
             return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
@@ -904,8 +883,11 @@ class Driver:
             self._compaction.error = None if self.machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
-            self._journal.evidence = {index: self.corruption.evidence_at(index)}
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
+
+
+def _refuse_unreadable(request: RequestId, error: UnsupportedVersion) -> Answer:
+    return Answer(request, FAILED, f"not applied: {error!s:.1000}".encode())
 
 
 def _check_client_batch(proposed: Proposed) -> None:

@@ -12,7 +12,8 @@ A command is persisted when it is added, and removed once this member has applie
   own sessions. A command completes as soon as the state includes it, even without a leader;
   otherwise a page would show it twice. If the session has expired, it is impossible to tell whether
   it was applied, and the caller must decide (``OutcomeUnknown``).
-- **An update** can remove or change a command, which is then refused unless already applied.
+- **An update** converts a command (``_state_machine.conversion``) or drops it, in which case it is
+  refused unless already applied. One that is too new for the cluster waits, as do those behind it.
 - **Without a majority**, nothing is proposed, because a member must first have applied an entry
   from its leader's term. A command that waited for a year thus gets a fresh ``proposed_at`` and
   cannot expire.
@@ -49,9 +50,8 @@ from wraft.core._state_machine.sessions import (
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import RequestId
 from wraft.core._wire.decoding import MsgpackDecoder
-from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
+from wraft.core._wire.messages import APPLIED, EXPIRED, FAILED
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     OutcomeUnknown,
     Overloaded,
     RaftError,
@@ -72,7 +72,8 @@ class _Record(Struct, frozen=True, array_like=True):
     client: str
     sequence: RequestId
     command: bytes
-    state_version: int
+    version: int
+    """See ``SessionCommands``."""
     proposed_at: int | None = None
     """None if it was never proposed."""
     refusal: Outcome | None = None
@@ -94,9 +95,9 @@ class QueuedCommand:
     def __init__(self, key: int, record: _Record, command: Any, *, obsolete: bool = False) -> None:
         self.command = command
         self.is_obsolete = obsolete
-        """Whether an earlier program added it and this one cannot decode it. If so, ``command`` is
+        """Whether an earlier program added it and this one has dropped it. If so, ``command`` is
         plain data."""
-        self.error = None if record.refusal is None else _error(record, record.refusal)
+        self.error = None if record.refusal is None else _error(record.refusal)
         """Why it was refused, or None while it is pending. A refused command is never retried."""
         self.done: Done | None = None
         """Called when the command completes. Set it for commands from before a restart."""
@@ -167,11 +168,13 @@ class DurableQueue(Timed):
             self.clients.add(record.client)
 
     def _read(self, key: int, record: _Record) -> QueuedCommand:
+        converter = self._machine.own.converter
+        if record.version > converter.version:
+            raise UnsupportedVersion(f"it needs release {record.version}")
+        data = converter.convert(record.command, record.version)
         try:
-            return QueuedCommand(key, record, self._machine.decode_command(record.command))
+            return QueuedCommand(key, record, self._machine.decode_command(data))
         except UnsupportedVersion:
-            if record.state_version > self._machine.supported_version:
-                raise
             return QueuedCommand(key, record, _decode_plain(record.command), obsolete=True)
 
     # --- commands ------------------------------------------------------------------------------
@@ -183,7 +186,7 @@ class DurableQueue(Timed):
         :raises Overloaded, TooLarge, StorageFailed, TypeError: the command was not added
         """
         data = self._machine.encode_command(command)
-        version = self._machine.version_needed_by(command)
+        version = self._version_for(data)
         record = _Record(self._client, self._next_sequence, data, version, sender=sender)
         require_proposable(data, sender or self._sender)
         if len(self.commands) >= MAX_PENDING:
@@ -208,9 +211,15 @@ class DurableQueue(Timed):
 
     def take(self, now: float, raft: Raft) -> list[Proposed]:
         """Return the next batch, if none is in flight and a majority was recently reachable."""
-        if self._machine.awaits_release() or self._machine.error is not None:
-            return []  # Wait until this member's code is active and can apply the log.
+        if self._machine.error is not None:
+            return []
+        active = self._machine.active_version
+        is_ahead = active < self._machine.own.converter.version
+        if is_ahead and self._config.switch_immediately:
+            return []  # This member's code has shown the commands, and is about to take over.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
+            if batch[0].record.version > active:
+                break
             self.wake_at(now + self._config.retry_interval)
             if batch[0].record.proposed_at is None and not self._store_proposed_at(batch):
                 break
@@ -219,12 +228,12 @@ class DurableQueue(Timed):
             if len(known) == len(batch):
                 self._end(zip(batch, known.values(), strict=True))
                 continue
-            if batch[0].is_obsolete:
+            if batch[0].is_obsolete and not is_ahead:
                 self._end([(batch[0], _OBSOLETE)])
                 continue
             self._in_flight = dict(zip(commands.sequences, batch, strict=True))
             data = encode_session_commands(commands)
-            self._proposed = Proposed(commands.first, data, self._version_for(batch[0]))
+            self._proposed = Proposed(commands.first, data)
             return [self._proposed]
         return []
 
@@ -252,18 +261,18 @@ class DurableQueue(Timed):
                 space < 0
                 or item.is_obsolete
                 or batch[0].is_obsolete
-                or self._version_for(item)
-                or self._version_for(batch[0])
                 or not _is_next(item.record, batch[0].record, len(batch))
             ):
                 break
             batch.append(item)
         return batch
 
-    def _version_for(self, item: QueuedCommand) -> int:
-        """Return the version that a command needs if the cluster may lack it, otherwise 0."""
-        version = item.record.state_version
-        return version if version > self._machine.version else 0
+    def _version_for(self, command: bytes) -> int:
+        """Prefer the cluster's version, in which a command need not wait for a switch."""
+        converter, active = self._machine.own.converter, self._machine.active_version
+        if self._config.switch_immediately or not converter.are_unchanged_since(active, [command]):
+            return converter.version
+        return min(active, converter.version)
 
     def _store_proposed_at(self, batch: Sequence[QueuedCommand]) -> bool:
         """Persist ``proposed_at`` before a batch's first attempt. Return whether it succeeded."""
@@ -327,15 +336,6 @@ class DurableQueue(Timed):
                 item.record = replace(item.record, proposed_at=0)
                 self._store(item)
 
-    def on_answers(self, answers: Iterable[Answer]) -> None:
-        """Handle the leader's rejections. Results come from this member's own state."""
-        for answer in answers if self._proposed is not None else ():
-            if answer.status == TOO_NEW and answer.request in self._in_flight:
-                # A command that may be too new has a batch of its own.
-                self._proposed = None
-                item = self._in_flight.pop(answer.request)
-                self._end([(item, Outcome(TOO_NEW, answer.data))])
-
     def _end(self, ended: Iterable[tuple[QueuedCommand, Outcome]]) -> None:
         """Remove the applied commands, mark the refused ones, and then notify their callers."""
         results = []
@@ -346,7 +346,7 @@ class DurableQueue(Timed):
                 self._delete(item)
             else:
                 item.record = replace(item.record, refusal=refusal)
-                result = item.error = _error(item.record, refusal)
+                result = item.error = _error(refusal)
                 self._store(item)
             results.append((item, result))
         for item, result in results:
@@ -394,11 +394,12 @@ def _is_current(raft: Raft) -> bool:
 
 def _is_next(record: _Record, first: _Record, count: int) -> bool:
     """Whether ``record`` continues the batch of ``count`` commands that starts with ``first``."""
-    return (record.client, record.sequence, record.proposed_at, record.sender) == (
+    return (record.client, record.sequence, record.proposed_at, record.sender, record.version) == (
         first.client,
         first.sequence + count,
         first.proposed_at,
         first.sender,
+        first.version,
     )
 
 
@@ -408,14 +409,17 @@ def _session_commands(batch: Sequence[QueuedCommand], sender: str) -> SessionCom
     sender = first.sender or sender
     # All earlier commands of this client have ended.
     return SessionCommands(
-        first.client, first.sequence, first.sequence, commands, first.proposed_at or 0, sender
+        first.client,
+        first.sequence,
+        first.sequence,
+        commands,
+        first.proposed_at or 0,
+        sender,
+        first.version,
     )
 
 
-def _error(record: _Record, refusal: Outcome) -> RaftError:
-    if refusal.status == TOO_NEW:
-        versions = decode_versions(refusal.data)
-        return ClusterVersionTooLow(record.state_version, versions.cluster, versions.members)
+def _error(refusal: Outcome) -> RaftError:
     if refusal.status == EXPIRED:
         return OutcomeUnknown("the session has expired: the command may have been applied")
     return command_failure(refusal.data)

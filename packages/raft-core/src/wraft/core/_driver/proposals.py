@@ -15,6 +15,7 @@ from msgspec import Struct
 from wraft.core._config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.timer_queue import Timed
+from wraft.core._state_machine.conversion import Converter
 from wraft.core._state_machine.sessions import (
     COMMAND_OVERHEAD,
     SESSION_OVERHEAD,
@@ -30,12 +31,9 @@ from wraft.core._wire.messages import (
     FAILED,
     NOT_LEADER,
     OVERLOADED,
-    TOO_NEW,
     Answer,
-    decode_versions,
 )
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     NoLeader,
     OutcomeUnknown,
     Overloaded,
@@ -56,6 +54,8 @@ MAX_SMALL_BATCHES: Final = 4
 SMALL_BATCH: Final = 64
 """Up to this many proposals always share an entry, whose overhead is that of ten proposals."""
 
+_NO_LEADER: Final = "no leader was found in time: the command is not applied"
+
 
 class ProposalBatch(Struct, eq=False):
     """The proposals ``requests``, encoded as ``data``. They are proposed and retried together."""
@@ -63,8 +63,6 @@ class ProposalBatch(Struct, eq=False):
     requests: range
     data: bytes
     retry_at: float
-    state_version: int = 0
-    """See ``ForwardedProposal``."""
     attempts: int = 1
     """How many attempts can still reach the log."""
     uncertain: bool = False
@@ -79,7 +77,7 @@ class ProposalBatch(Struct, eq=False):
     @property
     def proposed(self) -> Proposed:
         """The input that proposes it."""
-        return Proposed(self.requests.start, self.data, self.state_version)
+        return Proposed(self.requests.start, self.data)
 
     def pending(self, requests: Container[int]) -> list[int]:
         """Return its proposals that are among ``requests``."""
@@ -125,6 +123,18 @@ class _Pending(Struct, frozen=True, eq=False):
     done: Done
 
 
+class _Held(Struct, frozen=True, eq=False):
+    """Proposals that wait for the cluster to switch to this program's release.
+
+    They have no sequence numbers yet, or the session would have to keep all later outcomes.
+    """
+
+    commands: Sequence[bytes]
+    expires: float
+    fail: Callable[[RaftError], None]
+    add: Callable[[], object]
+
+
 class Proposals(Timed):
     """The pending proposals of one client. Each incarnation of a member is a client.
 
@@ -132,9 +142,26 @@ class Proposals(Timed):
     :param first: the number of the first request. It must be random: an answer for an earlier
         incarnation may still arrive, and must not match a new request
     :param sender: see ``SessionCommands``
+    :param converter: that of this program. Without it, commands are applied as they are
     """
 
-    def __init__(self, config: Config, client: str, *, first: RequestId, sender: str = "") -> None:
+    def __init__(
+        self,
+        config: Config,
+        client: str,
+        *,
+        first: RequestId,
+        sender: str = "",
+        converter: Converter | None = None,
+    ) -> None:
+        self._converter = converter or Converter(object, 0)
+        self._version = min(1, self._converter.version)
+        """The version of new batches. It is never ahead of the cluster, or of this program."""
+        self.is_ahead = self._version < self._converter.version
+        """Whether the cluster may still use an earlier release. See ``on_release``."""
+        self._held: dict[RequestId, _Held] = {}
+        """Their keys are negative, unlike sequence numbers."""
+        self._last_held = 0
         self.client = client
         self._sender = sender
         self.leader: NodeId | None = None
@@ -151,10 +178,9 @@ class Proposals(Timed):
         """All proposals without a result. Treat it as read-only."""
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
-        self._alone: dict[RequestId, tuple[int, int, str]] = {}
+        self._alone: dict[RequestId, tuple[int, str]] = {}
         """Waiting commands that need their own batch, keyed by first request. Each value holds
-        their count, the state version they need (if the leader may reject it), and their sender (if
-        it is not the default)."""
+        their count and their sender (if it is not the default)."""
         self._bytes = 0
         self._next = self._oldest = first
 
@@ -163,21 +189,9 @@ class Proposals(Timed):
 
     # --- from the call to the log --------------------------------------------------------------
 
-    def add(
-        self,
-        command: bytes,
-        now: float,
-        timeout: float,
-        done: Done,
-        state_version: int = 0,
-        *,
-        in_use: int = 0,
-    ) -> RequestId:
+    def add(self, command: bytes, now: float, timeout: float, done: Done) -> RequestId:
         """Add a proposal to the next batch.
 
-        :param state_version: the version of the state that it needs
-        :param in_use: the last known version of the cluster. A proposal that needs a newer one
-            gets a batch of its own, because the leader may reject it
         :raises TooLarge: nothing was added
         :raises Overloaded: too much is pending; nothing was added
         """
@@ -188,14 +202,15 @@ class Proposals(Timed):
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self.pending:
             raise Overloaded("bytes of proposals", self._max_bytes)
+        if self.is_ahead and not self._can_propose([command]):
+            add = partial(self.add, command, now, timeout, done)
+            return self._hold(_Held([command], now + timeout, done, add))
         self._bytes += size
         request = self._next
         self._next += 1
         expires = now + timeout
         self.pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
-        if state_version > in_use:
-            self._alone[request] = 1, state_version, ""
         if expires < self.deadline:  # Saves a call for nearly all commands.
             self.wake_at(expires)
         return request
@@ -206,9 +221,7 @@ class Proposals(Timed):
         now: float,
         timeout: float,
         done: AllDone,
-        state_version: int = 0,
         *,
-        in_use: int = 0,
         sender: str = "",
     ) -> range:
         """Add proposals as one batch, so that they keep their order. Otherwise like ``add``.
@@ -233,6 +246,10 @@ class Proposals(Timed):
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self.pending:
             raise Overloaded("bytes of proposals", self._max_bytes)
+        if self.is_ahead and not self._can_propose(commands):
+            add = partial(self.add_many, commands, now, timeout, done, sender=sender)
+            held = self._hold(_Held(commands, now + timeout, done, add))
+            return range(held, held + 1)
         outcomes: dict[RequestId, Outcome] = {}
         missing = count
 
@@ -253,7 +270,7 @@ class Proposals(Timed):
         self._bytes += size
         self._next += count
         self.waiting += commands
-        self._alone[requests.start] = count, state_version if state_version > in_use else 0, sender
+        self._alone[requests.start] = count, sender
         self.wake_by(expires)
         return requests
 
@@ -271,9 +288,9 @@ class Proposals(Timed):
         :param proposed_at: the state's number of applied commands, see ``SessionCommands``
         """
         waiting = self.waiting
-        first, version, sender = self._next - len(waiting), 0, ""
+        first, sender = self._next - len(waiting), ""
         if first in self._alone:
-            count, version, sender = self._alone.pop(first)
+            count, sender = self._alone.pop(first)
             commands = tuple(waiting[:count])
         elif len(waiting) == 1:
             commands = tuple(waiting)
@@ -283,13 +300,13 @@ class Proposals(Timed):
                 commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
         requests = range(first, first + len(commands))
-        data = self._encode(first, commands, proposed_at, sender)
+        data = self._encode(first, commands, proposed_at, sender, self._version)
         if not self.pending.keys().isdisjoint(requests):  # Clients may have cancelled all of it.
             retry_at = now + self._retry_interval
-            self._batches[first] = ProposalBatch(requests, data, retry_at, version)
+            self._batches[first] = ProposalBatch(requests, data, retry_at)
             if retry_at < self.deadline:
                 self.wake_at(retry_at)
-        return Proposed(first, data, version)
+        return Proposed(first, data)
 
     def retry_all(self, now: float) -> list[Proposed]:
         """Retry all batches, because there is a new leader."""
@@ -301,6 +318,7 @@ class Proposals(Timed):
         if now < self.deadline:
             return []
         self._expire(now)
+        self._expire_held(now)
         retry_at = now + self._retry_interval
         retried = [
             batch.retry(retry_at) for batch in self._batches.values() if batch.retry_at <= now
@@ -308,10 +326,48 @@ class Proposals(Timed):
         self.wake_at(
             min(
                 min((item.expires for item in self.pending.values()), default=inf),
+                min((held.expires for held in self._held.values()), default=inf),
                 min((batch.retry_at for batch in self._batches.values()), default=inf),
             )
         )
         return retried
+
+    # --- ahead of the cluster ------------------------------------------------------------------
+
+    def on_release(self, number: int) -> None:
+        """The cluster has reached this release. Add the proposals that were waiting for it."""
+        if not self.is_ahead or number <= self._version:
+            return
+        self._version = min(number, self._converter.version)
+        self.is_ahead = self._version < self._converter.version
+        for held in self._take_held(lambda held: self._can_propose(held.commands)):
+            try:
+                held.add()
+            except Overloaded as error:
+                held.fail(error)
+
+    def _can_propose(self, commands: Sequence[bytes]) -> bool:
+        return self._converter.are_unchanged_since(self._version, commands)
+
+    def _hold(self, held: _Held) -> RequestId:
+        if len(self._held) >= self._limit:
+            raise Overloaded("proposals", self._limit)
+        self._last_held -= 1
+        self._held[self._last_held] = held
+        self.wake_by(held.expires)
+        return self._last_held
+
+    def _take_held(self, is_wanted: Callable[[_Held], bool]) -> list[_Held]:
+        return [self._held.pop(key) for key, held in [*self._held.items()] if is_wanted(held)]
+
+    def _expire_held(self, now: float) -> None:
+        for held in self._take_held(lambda held: held.expires <= now):
+            reason = (
+                f"the command is not applied: it needs release {self._converter.version}, and the "
+                f"cluster still uses release {self._version}. Update the members that "
+                "`wraft status` names, and try again"
+            )
+            held.fail(NoLeader(_NO_LEADER if self.leader is None else reason, self.leader))
 
     # --- results -------------------------------------------------------------------------------
 
@@ -335,14 +391,6 @@ class Proposals(Timed):
                 batch.attempts -= 1
                 if answer.status == OVERLOADED and not batch.attempts:
                     self._fail(batch, Overloaded, "uncommitted bytes", self._max_bytes)
-            elif answer.status == TOO_NEW:
-                batch = self._batches.get(answer.request)
-                if batch is not None:
-                    versions = decode_versions(answer.data)
-                    needed = batch.state_version
-                    self._fail(
-                        batch, ClusterVersionTooLow, needed, versions.cluster, versions.members
-                    )
         if closed:
             self._drop_closed_batches()
 
@@ -389,7 +437,7 @@ class Proposals(Timed):
             self._fail(batch, OutcomeUnknown, reason)
             return None
         old = decode_session_commands(batch.data)
-        batch.data = self._encode(first, old.commands, proposed_at, old.sender)
+        batch.data = self._encode(first, old.commands, proposed_at, old.sender, old.version)
         batch.attempts += 1
         return batch.proposed
 
@@ -398,8 +446,11 @@ class Proposals(Timed):
     def forget(self, *requests: RequestId) -> None:
         """Do not call ``done`` of these proposals. They may still be applied.
 
-        Pass all requests of ``add_many`` together.
+        Pass all requests of ``add_many`` together. This has no effect on proposals that were held
+        back for a release and have been added since.
         """
+        for request in requests:
+            self._held.pop(request, None)
         if [request for request in requests if self._close(request) is not None]:
             self._drop_closed_batches()
 
@@ -412,6 +463,8 @@ class Proposals(Timed):
         self._alone.clear()
         self._bytes = 0
         self.deadline = inf
+        for held in self._take_held(lambda _: True):
+            held.fail(error())
         for item in items:
             item.done(error())
 
@@ -443,8 +496,7 @@ class Proposals(Timed):
             if self._close(request) is None:
                 continue  # The callback of an earlier one has cancelled it.
             if request in unsent:
-                reason = "no leader was found in time: the command is not applied"
-                item.done(NoLeader(reason, self.leader))
+                item.done(NoLeader(_NO_LEADER, self.leader))
             else:
                 reason = (
                     "no answer in time: the command may have been applied, or may be applied later"
@@ -468,14 +520,25 @@ class Proposals(Timed):
     # --- bookkeeping ---------------------------------------------------------------------------
 
     def _encode(
-        self, first: RequestId, commands: tuple[bytes, ...], proposed_at: int, sender: str = ""
+        self,
+        first: RequestId,
+        commands: tuple[bytes, ...],
+        proposed_at: int,
+        sender: str,
+        version: int,
     ) -> bytes:
         # Finding the first key of a dict gets slower with each key removed from its front.
         while self._oldest < self._next and self._oldest not in self.pending:
             self._oldest += 1
         return encode_session_commands(
             SessionCommands(
-                self.client, first, self._oldest, commands, proposed_at, sender or self._sender
+                self.client,
+                first,
+                self._oldest,
+                commands,
+                proposed_at,
+                sender or self._sender,
+                version,
             )
         )
 

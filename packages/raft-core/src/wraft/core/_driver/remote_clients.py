@@ -33,6 +33,9 @@ class RemoteClient(Protocol):
     def on_snapshot_installed(self) -> None:
         """A snapshot replaced entries that this member did not apply."""
 
+    def on_release(self, number: int) -> None:
+        """The cluster has switched to this release."""
+
 
 class _Batch(Struct, eq=False):
     """A batch in flight."""
@@ -50,6 +53,7 @@ class RemoteClients:
         """Keyed by name."""
         self._batches: dict[RequestId, _Batch] = {}
         """Keyed by first request. Clients start at a random number, so the keys are unique."""
+        self._release = 1
 
     @property
     def is_busy(self) -> bool:
@@ -115,3 +119,10 @@ class RemoteClients:
         self._batches.clear()  # Some are in the snapshot, and clients retry the others.
         for client in tuple(self.connected.values()):
             client.on_snapshot_installed()
+
+    def on_release(self, number: int) -> None:
+        """Tell the clients the number of the active release, if it has changed."""
+        if number != self._release:
+            self._release = number
+            for client in tuple(self.connected.values()):
+                client.on_release(number)

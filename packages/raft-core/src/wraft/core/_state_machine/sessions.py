@@ -42,7 +42,7 @@ MAX_STORED_BYTES: Final = 256 * 1024
 MAX_OUTCOMES: Final = 65536
 """The number of outcomes beyond which sessions with more than an equal share are restarted."""
 
-SESSION_OVERHEAD: Final = 75
+SESSION_OVERHEAD: Final = 78
 """The bytes that an entry needs besides the command and sender, for client ids of up to 32
 chars."""
 
@@ -60,6 +60,7 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     all commands below ``first_pending``. ``proposed_at`` is how many commands had been applied when
     these were first proposed, and stays the same on a retry. ``sender`` is the id of the proposing
     member or person, optionally prefixed with ``OWNER``, or "" for a client that is not a member.
+    ``version`` is the number of the release that the commands were written for (``conversion``).
     """
 
     client: Name
@@ -68,6 +69,7 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     commands: tuple[bytes, ...]
     proposed_at: Count = 0
     sender: Name = ""
+    version: Count = 0
 
     @property
     def sequences(self) -> range:

@@ -7,6 +7,8 @@ from typing import Any, Final, NamedTuple
 
 from msgspec import Struct
 
+from wraft.core._types import Count
+
 # All members must apply the log identically, so an existing cluster cannot change these limits.
 
 MAX_TIMERS: Final = 200_000
@@ -27,6 +29,8 @@ class Timer(Struct, frozen=True, array_like=True, gc=False):
     is_duration: bool = False
     """If True, ``when`` is the duration of a ``call_later``, and the timer is due only once an
     entry names it (``_driver.countdowns``)."""
+    version: Count = 0
+    """The number of the release that set it (``conversion``)."""
 
 
 class Timeline(Struct, array_like=True, dict=True):
@@ -78,8 +82,8 @@ class Timeline(Struct, array_like=True, dict=True):
             self._heap = [item for item in self._heap if item[1] in timers]
             heapify(self._heap)
 
-    def take_due(self, expired: Iterable[int]) -> Iterator[tuple[int, bytes]]:
-        """Remove each timer that is due and yield its number and command, earliest first.
+    def take_due(self, expired: Iterable[int]) -> Iterator[tuple[int, Timer]]:
+        """Remove each timer that is due and yield it with its number, earliest first.
 
         The caller may set timers while iterating. A new timer that is already due is included if it
         is later than the timer that set it. Otherwise it waits for the next call, so this one ends.
@@ -96,12 +100,12 @@ class Timeline(Struct, array_like=True, dict=True):
                     continue
                 chained += 1
             latest = when
-            yield number, self.timers.pop(number).command
+            yield number, self.timers.pop(number)
         for item in waiting:
             heappush(self._heap, item)
         for number in expired:
             if timer := self.timers.pop(number, None):
-                yield number, timer.command
+                yield number, timer
 
 
 class Contents(NamedTuple):

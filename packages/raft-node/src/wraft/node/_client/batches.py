@@ -8,7 +8,7 @@ from math import inf
 from typing import Final
 
 from wraft.core import Config, RaftError
-from wraft.core.unstable import APPLIED, NOT_LEADER, Answer, Outcome, Proposals, Proposed, resolve
+from wraft.core.unstable import NOT_LEADER, Answer, Converter, Outcome, Proposals, Proposed, resolve
 from wraft.node._service.messages import Answers, Applied, LeaderChanged, Propose, Welcome, encode
 from wraft.node._service.rights import session_name
 
@@ -24,14 +24,15 @@ class Batches:
     :param send: sends a message to the member, if one is connected
     """
 
-    def __init__(self, send: Callable[[bytes], None]) -> None:
+    def __init__(self, send: Callable[[bytes], None], converter: Converter) -> None:
         self.client = secrets.token_hex(8)
         """See `Hello.client`."""
         self._send = send
         self._loop = asyncio.get_running_loop()
-        self._proposals = Proposals(_CONFIG, self.client, first=secrets.randbits(47))
+        self._proposals = Proposals(
+            _CONFIG, self.client, first=secrets.randbits(47), converter=converter
+        )
         self._proposed_at = 0
-        self._state_version = 0
         self._has_leader = False
         """Whether the client is connected to a member that knows the leader."""
         self._flush_handle: asyncio.Handle | None = None
@@ -48,13 +49,13 @@ class Batches:
     async def propose(
         self,
         command: bytes,
-        state_version: int,
         timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Outcome:
         """Propose an encoded command and return its outcome. Fails like `Node.propose`."""
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
-        now, in_use, done = self._loop.time(), self._state_version, partial(resolve, answered)
-        request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
+        request = self._proposals.add(
+            command, self._loop.time(), timeout, partial(resolve, answered)
+        )
         self._flush_soon()
         self._set_timer()
         try:
@@ -64,9 +65,6 @@ class Batches:
             raise
         if isinstance(outcome, RaftError):
             raise outcome
-        if outcome.status == APPLIED and state_version > self._state_version:
-            # The cluster has switched, so such commands may share a batch.
-            self._state_version = state_version
         return outcome
 
     # --- messages from the member -----------------------------------------------------------------
@@ -77,7 +75,12 @@ class Batches:
         # Results may have been missed while disconnected, as with a snapshot.
         self._proposals.on_snapshot_installed()
         self._proposed_at = max(self._proposed_at, welcome.proposed_at)
-        self._state_version = welcome.state_version
+        self.on_release(welcome.release)
+
+    def on_release(self, number: int) -> None:
+        """Send the commands that were waiting for this release."""
+        self._proposals.on_release(number)
+        self._flush_soon()
 
     def on_leader(self, change: LeaderChanged) -> None:
         """Resend the batches in flight, which the new leader may not have received."""
@@ -127,7 +130,7 @@ class Batches:
     def _propose(self, batches: list[Proposed]) -> None:
         for batch in batches:
             if self._has_leader:
-                self._send(encode(Propose(batch.request, batch.data, batch.state_version)))
+                self._send(encode(Propose(batch.request, batch.data)))
             else:
                 self._proposals.on_answers([Answer(batch.request, NOT_LEADER)])
 

@@ -28,6 +28,7 @@ from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
     Codec,
+    Converter,
     Latch,
     NodeThread,
     QueryOf,
@@ -35,7 +36,9 @@ from wraft.core.unstable import (
     app_name_of,
     call_cancellable,
     command_failure,
+    releases_of,
     resolve,
+    stored_version,
 )
 from wraft.node._client.batches import Batches
 from wraft.node._errors import ClientRejected, NotConnected, PermissionDenied, UnknownQuery
@@ -55,6 +58,7 @@ from wraft.node._service.messages import (
     Page,
     Rejected,
     SnapshotInstalled,
+    Switched,
     Welcome,
     decode_from_member,
     digest_of,
@@ -115,7 +119,7 @@ class Client(Generic[S_co]):
     When the token is revoked or expires, the client stops, and pending and later calls raise
     `Stopped` with the reason.
 
-    :param state: the State's class. It may be older or newer than the members'
+    :param state: the State's class, with its releases. It may be older or newer than the members'
     :param server: the address of a member, or several separated by commas
     :param token: the token itself (not a file name), from `wraft token create` or `Member.tokens`
     :param data_directory: connect to the local member in this directory instead of to `server`
@@ -188,11 +192,12 @@ class Client(Generic[S_co]):
         self._leaving = None
         self._is_served = False
         self._welcomed: asyncio.Future[None] = loop.create_future()
-        self._batches = Batches(self._send)
+        kind = type(self._blank)
+        self._batches = Batches(self._send, Converter(kind, stored_version(self._blank)))
         self._queries = PendingQueries(self._send)
         self._reconnection = Reconnection(
             self._connector,
-            encode(Hello(self._batches.client, self._app)),
+            encode(Hello(self._batches.client, self._app, releases_of(kind).own)),
             on_message=self._on_message,
             on_lost=self._on_lost,
             on_failed=self._on_failed,
@@ -272,9 +277,9 @@ class Client(Generic[S_co]):
         :raises PermissionDenied: the token does not allow it; nothing was proposed
         """
         self._require_running()
-        data, version = self._codec.encode_command(command), getattr(command, "state_version", 0)
+        data = self._codec.encode_command(command)
         try:
-            outcome = await self._batches.propose(data, version, self._timeout)
+            outcome = await self._batches.propose(data, self._timeout)
         except (NoLeader, OutcomeUnknown) as error:
             if self._is_served:
                 raise
@@ -434,6 +439,8 @@ class Client(Generic[S_co]):
                 self._reconnection.leave(reason)  # Other members have served this client before.
             case SnapshotInstalled():
                 self._batches.on_snapshot_installed()
+            case Switched(release):
+                self._batches.on_release(release)
             case Welcome() as welcome:
                 self._on_welcome(welcome)
 

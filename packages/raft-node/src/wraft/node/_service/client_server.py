@@ -23,11 +23,11 @@ from wraft.core.unstable import (
     app_name_of,
     decode_session_commands,
     encode_failure,
+    releases_of,
 )
 from wraft.node._errors import (
     NodeError,
     PermissionDenied,
-    UnknownQuery,
     exit_code_of,
     name_of_error,
 )
@@ -50,6 +50,7 @@ from wraft.node._service.messages import (
     Propose,
     Rejected,
     SnapshotInstalled,
+    Switched,
     Welcome,
     decode_from_client,
     encode,
@@ -102,13 +103,15 @@ class ClientServer:
         self.handle = handle
         self.node: Node[Any] | None = None
         self.queries: Queries | None = None
+        self.state: object = None
+        """Only for its class: `Node.state` may have to migrate the data first."""
         self.served: set[ServedClient] = set()
         self._budgets: WeakValueDictionary[str, Budget] = WeakValueDictionary()
         self._leader: str | None = None
 
     def start(self, node: Node[Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
-        self.node, self.queries = node, Queries(node)
+        self.node, self.state, self.queries = node, node.state, Queries(node)
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
         gate = _Gate(node, self)
@@ -214,6 +217,19 @@ class _Gate:
             served.serve_until(min(lease_ends, monotonic() + seconds_left))
 
 
+def _why_rejected(hello: Hello, state: object) -> str | None:
+    if hello.app != (own := app_name_of(state)):
+        return f"the state of this member is {own}, not {hello.app}"
+    releases, release = releases_of(type(state)), hello.release
+    is_unknown = release and release.number < releases.number and release not in releases.all
+    if is_unknown and hasattr(state, "migrate_command"):
+        return (
+            f"this client's {own} is none of the releases, so its commands could be converted "
+            "wrongly: give it released code, together with the saved releases"
+        )
+    return None
+
+
 def _leader_for_clients(status: Status) -> str | None:
     """A lagging member cannot answer queries, so it reports no leader to make its clients leave."""
     return None if status.node_id in status.peers.lagging_members else status.leader
@@ -239,6 +255,8 @@ class ServedClient:
         self._until = inf
         self._dismissal = ""
         self._port: ClientPort | None = None
+        self._is_older = False
+        """Whether the client has an earlier release than this member."""
         self._has_read = False
         """Whether this member is known to have everything that the client saw elsewhere."""
         self._queries: dict[int, asyncio.Task[None]] = {}
@@ -313,20 +331,22 @@ class ServedClient:
 
     def _handle(self, data: bytes) -> None:
         match decode_from_client(data):
-            case Hello(client, app) if self._port is None and self._node is not None:
-                if app != (own := app_name_of(self._node.state)):
-                    self.send(Rejected(f"the state of this member is {own}, not {app}"))
+            case Hello(client, _, release) as hello if (
+                self._port is None and self._node is not None
+            ):
+                if reason := _why_rejected(hello, self._server.state):
+                    self.send(Rejected(reason))
                     return
+                own = releases_of(type(self._server.state))
+                self._is_older = release is not None and release.number < own.number
                 self._port = port = self._node.serve_client(
                     session_name(self.caller.id, client), self
                 )
-                self.send(
-                    Welcome(port.proposed_at, port.state_version, *port.cluster, self.caller.id)
-                )
+                self.send(Welcome(port.proposed_at, port.release, *port.cluster, self.caller.id))
                 self.send(LeaderChanged(_leader_for_clients(self._node.status())))
-            case Propose(request, batch, state_version) if self._port is not None:
+            case Propose(request, batch) if self._port is not None:
                 if not self.caller.id or self._admit(self._port, request, batch):
-                    self._port.propose(request, batch, state_version)
+                    self._port.propose(request, batch)
             case Ask() as ask if self._port is not None and self._node is not None:
                 self._start(ask.number, len(data), self._answer(self._node, ask))
             case Call(number, request):
@@ -402,19 +422,12 @@ class ServedClient:
             return await node.read(lambda _: b"")
         self.caller.check_read()
         queries = cast("Queries", self._server.queries)
-        try:
-            decode = queries.codec.decode_query
-            query = queries.limit(ask.method, lambda: decode(ask.method, ask.query), ask.query)
-        except (KeyError, msgspec.DecodeError) as error:
-            raise UnknownQuery(
-                f"the member's program lacks the query {ask.method} with these arguments ({error})"
-            ) from error
-        if not ask.wait:
-            return await queries.read(query)
-        if not self._has_read:
-            await node.read(lambda _: None)
+        if not ask.wait or not self._has_read:
+            await node.admin.confirm_leader()
             self._has_read = True
-        return await queries.wait_for_change(query, ask.query, ask.seen)
+        if ask.wait:
+            return await queries.wait_for_change(ask, is_older=self._is_older)
+        return queries.answer(ask, is_older=self._is_older)
 
     async def _send_answer(self, number: int, data: bytes) -> None:
         self._budget.unsent_bytes += len(data)
@@ -453,6 +466,9 @@ class ServedClient:
 
     def on_snapshot_installed(self) -> None:
         self.send(SnapshotInstalled())
+
+    def on_release(self, number: int) -> None:
+        self.send(Switched(number))
 
 
 def _error_response(number: int, error: Exception) -> ErrorResponse:

@@ -10,7 +10,7 @@ from typing import Annotated, Final, Protocol, TypeAlias
 import msgspec
 
 from wraft.core import MsgpackDecoder
-from wraft.core.unstable import Answer, Count, FirstNumber, Name, Outcome, RequestId
+from wraft.core.unstable import Answer, Count, FirstNumber, Name, Outcome, Release, RequestId
 
 # --- from the client ------------------------------------------------------------------------------
 
@@ -22,6 +22,8 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """A random name. It is kept after a failover. See `session_name`."""
     app: Name
     """The name of the client's State, which must be the member's."""
+    release: Release | None = None
+    """The release of the client's code."""
 
 
 class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
@@ -29,7 +31,6 @@ class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
 
     request: FirstNumber
     data: bytes
-    state_version: Count = 0
 
 
 class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
@@ -73,8 +74,8 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
 
     proposed_at: Count
     """See `Proposals.take`."""
-    state_version: Count
-    """The version of the state that the cluster uses."""
+    release: Count
+    """The number of the release that the cluster uses."""
     cluster: str
     """The id of the member's cluster, or "" if it has none yet and the client must leave."""
     forced_at: Count
@@ -145,6 +146,12 @@ class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
     reason: str
 
 
+class Switched(msgspec.Struct, frozen=True, array_like=True, tag=9):
+    """The cluster has switched to another release."""
+
+    release: Count
+
+
 FromMember: TypeAlias = (
     Welcome
     | LeaderChanged
@@ -155,6 +162,7 @@ FromMember: TypeAlias = (
     | Page
     | ErrorResponse
     | Rejected
+    | Switched
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode

@@ -15,14 +15,15 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 
 from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
-from wraft.core.unstable import Codec, ValueChanged
-from wraft.node._service.messages import digest_of
+from wraft.core.unstable import Codec, ValueChanged, active_state, run_query
+from wraft.node._errors import UnknownQuery
+from wraft.node._service.messages import Ask, digest_of
 
 if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
     from wraft.core import Node
@@ -53,6 +54,7 @@ class Queries:
 
     def __init__(self, node: Node[Any]) -> None:
         self.codec = Codec(node.state)
+        self._codecs = {type(node.state): self.codec}
         self._node = node
         self._unchanged: set[asyncio.Future[None]] = set()
         """The watches that have seen the current state."""
@@ -60,8 +62,8 @@ class Queries:
         """The watches in the next round."""
         self._next_round = 0.0
         self._timer: asyncio.TimerHandle | None = None
-        self._results: dict[bytes, bytes] = {}
-        """The results in this round by encoded query, until the state changes."""
+        self._results: dict[tuple[bytes, bool], bytes] = {}
+        """The results in this round by encoded query and `is_older`, until the state changes."""
         self._result_bytes = 0
         """At least the size of `_results`."""
         self._is_observing = False
@@ -78,8 +80,30 @@ class Queries:
     async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
         """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
         # As its callback, the query would run outside of the caller's `Budget`.
-        await self._node.read(lambda _: None, timeout=seconds)
-        return self._run(query)
+        await self._node.admin.confirm_leader(timeout=seconds)
+        return self._run(query, self.codec)
+
+    def answer(self, ask: Ask, *, is_older: bool = False) -> bytes:
+        """Return the encoded result of a client's query on the current state.
+
+        :param is_older: the client has an earlier release than this member. Until the cluster
+            switches, the active release answers it, as it does on members that are not updated
+        """
+        codec = self._active_codec() if is_older else self.codec
+        try:
+            decode = partial(codec.decode_query, ask.method, ask.query)
+            query = self.limit(ask.method, decode, ask.query)
+        except (KeyError, msgspec.DecodeError) as error:
+            raise UnknownQuery(
+                f"the member's program lacks the query {ask.method} with these arguments ({error})"
+            ) from error
+        return self._run(query, codec)
+
+    def _active_codec(self) -> Codec:
+        state = active_state(self._node)
+        if type(state) not in self._codecs:
+            self._codecs[type(state)] = Codec(state)
+        return self._codecs[type(state)]
 
     def limit(self, name: str, work: Callable[[], T], arguments: bytes = b"") -> T:
         """Run a query, or convert its arguments or result. A client chooses what each one costs.
@@ -105,8 +129,8 @@ class Queries:
                 "member: make it do less, or keep an index in the State"
             ) from None
 
-    async def wait_for_change(self, query: Query[Any, Any], data: bytes, seen: bytes) -> bytes:
-        """Return the first result whose digest is not `seen`. It may be slightly stale."""
+    async def wait_for_change(self, ask: Ask, *, is_older: bool = False) -> bytes:
+        """Return the first result whose digest is not `ask.seen`. It may be slightly stale."""
         if not self._is_observing:
             self._is_observing = True
             self._node.observe_state(self._on_state)
@@ -124,10 +148,10 @@ class Queries:
                 continue
             if self._result_bytes > MAX_RESULT_BYTES:
                 self._results, self._result_bytes = {}, 0
-            if (result := self._results.get(data)) is None:
-                result = self._results[data] = self._run(query)
+            if (result := self._results.get((ask.query, is_older))) is None:
+                result = self._results[ask.query, is_older] = self.answer(ask, is_older=is_older)
                 self._result_bytes += len(result)
-            is_new = digest_of(result) != seen
+            is_new = digest_of(result) != ask.seen
             self._next_round += _PAUSE_PER_WATCH + _PAUSE_FACTOR * (time.monotonic() - started)
             if is_new:
                 self._next_round += _PAUSE_PER_RESULT
@@ -159,29 +183,34 @@ class Queries:
                 turn.set_result(None)
         self._due.clear()
 
-    def _run(self, query: Query[Any, Any]) -> bytes:
+    def _run(self, query: Query[Any, Any], codec: Codec) -> bytes:
         """Run a query. Check runs 1, 2, 4, 8... of each method for changes, which is expensive."""
         name = type(query).__name__
         self._runs[name] += 1
-        result = self.limit(name, lambda: self._evaluate(query))
+        if codec is self.codec and name not in self._active_codec().queries:
+            _ = self._node.state  # Its migration must not count towards the query's time.
+        result = self.limit(name, lambda: self._evaluate(query, codec))
         if self._runs[name].bit_count() == 1 and self._node.undo_changes():
             # Something else may have made that change.
-            result = self.limit(name, lambda: self._evaluate(query))
+            result = self.limit(name, lambda: self._evaluate(query, codec))
             if self._node.undo_changes():
                 del self._runs[name]
                 raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
         return result
 
-    def _evaluate(self, query: Query[Any, Any]) -> bytes:
-        name, state = type(query).__name__, self._node.state
+    def _evaluate(self, query: Query[Any, Any], codec: Codec) -> bytes:
+        name = type(query).__name__
         try:
-            result = self.codec.run(query, state)
+            if codec is self.codec:
+                result = codec.run(run_query, self._node, query)
+            else:
+                result = codec.run(query, active_state(self._node))
         except RaftError:
             raise  # such as `Refused`
         except (Exception, SystemExit, asyncio.CancelledError) as error:
             raise QueryFailed(f"{name} has raised {error!r:.1000}") from error
         try:
-            return self.codec.encode_result(query, result, _encode_within_limit)
+            return codec.encode_result(query, result, _encode_within_limit)
         except ValueChanged as error:
             raise QueryFailed(f"the result of {name} {error}") from None
         except BufferError:

@@ -17,6 +17,7 @@ from wraft.core.unstable import (
     Timer,
     apply_function,
     copy_of,
+    stored_version,
     types_of_apply,
 )
 from wraft.web.app import Change
@@ -47,7 +48,7 @@ class OptimisticState:
                 try:
                     apply(command, context := guess(first_timer=timeline.next_timer))
                     for number, timer in context.timers.items():
-                        timeline.update({number: timer and _encode_timer(timer)})
+                        timeline.update({number: timer and _encode_timer(timer, state)})
                 except (NotOptimistic, Exception) as error:  # noqa: BLE001  (the real call reports it)
                     is_hidden = isinstance(error, NotOptimistic)
                     (self._not_optimistic if is_hidden else self._failed).add(change)
@@ -67,9 +68,9 @@ def copy_contents(contents: Contents) -> Contents:
     return contents._replace(state=copy_of(contents.state), timeline=contents.timeline.copy())
 
 
-def _encode_timer(timer: tuple[float, Any, bool]) -> Timer:
+def _encode_timer(timer: tuple[float, Any, bool], state: object) -> Timer:
     when, command, is_duration = timer
-    return Timer(when, encode(command), is_duration)
+    return Timer(when, encode(command), is_duration, stored_version(state))
 
 
 def _copy(value: Any, kind: Any) -> Any:

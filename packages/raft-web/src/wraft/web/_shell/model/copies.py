@@ -21,7 +21,7 @@ from msgspec import DecodeError
 
 from wraft.core import StorageError, prepare_bootstrap
 from wraft.core.errors import StorageFull, Superseded
-from wraft.core.unstable import Codec, Contents, Timeline
+from wraft.core.unstable import Codec, Contents, Converter, Timeline, stored_version
 from wraft.storage.localstorage.unstable import keys_under
 from wraft.transport.common import new_key, new_member_id
 from wraft.web._shell.model.daily_versions import DailyVersions, is_empty
@@ -62,11 +62,12 @@ async def open_copy(text: str, new: ClusterStore, empty: Any) -> None:
     state, old, metadata = decode_file(text, new.app, empty)
     # The log's clock never goes back, and a timer that cannot be read would stop every member.
     commands, now = Codec(state).commands, time.time()
+    convert = Converter(type(state), stored_version(state)).convert
     highest = now * 1e6  # No honest list sets a timer every microsecond.
     timeline = Timeline("", min(old.now, now), old.next_timer if old.next_timer < highest else 1)
     for number, timer in old.timers.items():
         with suppress(DecodeError, OverflowError):
-            commands.decode_all([timer.command])
+            commands.decode_all([convert(timer.command, timer.version)])
             timeline.update({number: timer} if number < highest else {})
     member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
     try:

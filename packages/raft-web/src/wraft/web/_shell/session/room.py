@@ -157,10 +157,8 @@ class MemberRoom(BaseRoom):
             changes = [change for change in changes if not change.was_proposed]
         if not changes:
             return None
-        now, version = self._node.now(), self.status.state.version
-        guess = partial(
-            Guess, self.presence.people.me.id, now, version, is_owner=self.ownership.is_owner
-        )
+        now = self._node.now()
+        guess = partial(Guess, self.presence.people.me.id, now, is_owner=self.ownership.is_owner)
         return optimistic.of(
             lambda: self._node.contents if base is None else copy_contents(base), changes, guess
         )

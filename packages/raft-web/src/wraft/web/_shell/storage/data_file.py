@@ -1,6 +1,6 @@
 """An app's state as a JSON file, which people can read, keep, and open as a new cluster.
 
-    {"app": "todo", "state_version": 2, "state": {"todos": {...}, "name": "Shopping"}}
+    {"app": "todo", "release": 2, "state": {"todos": {...}, "name": "Shopping"}}
 
 `state` has the fields of the State. If JSON cannot hold them exactly, or the State makes its own
 snapshots, the file is opened from `snapshot` instead: the State's bytes in Base64. It never has the
@@ -49,7 +49,7 @@ class BadFile(Exception):
 
 class _File(msgspec.Struct, frozen=True, omit_defaults=True):
     app: str
-    state_version: Count
+    release: Count
     kind: Kind = Kind.DEVICES
     now: Annotated[float, msgspec.Meta(ge=0, le=_MAX_TIME)] = 0.0
     next_timer: Count = 1
@@ -102,7 +102,7 @@ def decode_file(text: str, app: str, empty: Any) -> Contents:
     if file.app != app:
         other = file.app[:_MAX_QUOTED]
         raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
-    if file.state_version > stored_version(empty):
+    if file.release > stored_version(empty):
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     if file.next_timer <= max(file.timers, default=0):
         raise BadFile("This file is damaged (`next_timer` is too low).")
@@ -138,8 +138,8 @@ def _decode_state(file: _File, empty: Any) -> Any:
         return empty
     decoder = StateDecoder(type(empty), stored_version(empty))
     if file.snapshot is not None:
-        return decoder.decode(file.snapshot, file.state_version)
-    fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.state_version)
+        return decoder.decode(file.snapshot, file.release)
+    fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.release)
     state = JsonDecoder(type(empty)).decode(msgspec.json.encode(fields))
     serializer_of(state)  # JSON has larger integers than a snapshot, and time zones.
     return state

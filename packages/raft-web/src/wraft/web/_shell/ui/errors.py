@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
 from typing import Final, Literal, NamedTuple
 
 from wraft.core import errors
@@ -148,12 +150,11 @@ _NOT_SAVED: Final[dict[type[errors.RaftError], str]] = {
     errors.Overloaded: "too many changes are waiting. Try again when they are saved.",
     errors.StorageFailed: "this browser's storage is full or blocked. Free some space and retry.",
     errors.QuotaExceeded: "there is no room for more. Delete something, then try again.",
-    errors.ClusterVersionTooLow: (
-        "another device still shows an older version of this page. Reload the page there, then "
-        "try again."
-    ),
     errors.Stopped: "this device has stopped. Copy what you typed, then reload the page.",
 }
+
+_MAX_QUOTED_VALUES: Final = 6
+_ID: Final = re.compile(r"^(\w+[:-])?[0-9a-f]{16,}$")
 
 
 def failed_write(error: BaseException) -> str:
@@ -171,7 +172,25 @@ def obsolete_change(command: object, *, is_unknown: bool) -> str:
 
     :param command: as plain data
     """
-    values = command.values() if isinstance(command, dict) else [command]
     verb = "may not have been" if is_unknown else "was not"
-    quoted = ", ".join(f"“{value}”" for value in values)
-    return f"A change {verb} saved, because this page has been updated since: {quoted}."
+    name = command.get("type") if isinstance(command, dict) else None
+    change = f"The change “{name}”".replace("_", " ") if name else "A change"
+    message = f"{change} {verb} saved, because this page has been updated since."
+    entered = [*dict.fromkeys(_entered_values(command))]
+    if not entered:
+        return message
+    more = " and more" if len(entered) > _MAX_QUOTED_VALUES else ""
+    return f"{message} It contained {', '.join(entered[:_MAX_QUOTED_VALUES])}{more}."
+
+
+def _entered_values(data: object) -> Iterator[str]:
+    """Yield the texts and numbers in plain data, without the tags and ids that nobody typed."""
+    if isinstance(data, dict):
+        data = [value for name, value in data.items() if name != "type"]
+    if isinstance(data, list):
+        for item in data:
+            yield from _entered_values(item)
+    elif isinstance(data, str) and data and not _ID.search(data):
+        yield f"“{data}”"
+    elif type(data) in (int, float):
+        yield str(data)
