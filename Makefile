@@ -249,7 +249,8 @@ lock: python ## update the lock files for Python, npm and each page
 
 .PHONY: app-releases
 app-releases: python ## replace the releases of our apps, which are not deployed, after editing a State
-	@$(BIN)/wraft web release $(filter-out tests/chaos/app,$(PAGES)) --discard 'r*'
+	@$(BIN)/wraft release $(filter-out tests/chaos/app,$(PAGES)) coordination --discard 'r*'
+	@cd examples/ticket_shop && $(abspath $(BIN))/wraft release tickets:Tickets --discard 'r*'
 
 .PHONY: dist
 dist: python npm ## build all packages into build/dist, and test them on each installed Python

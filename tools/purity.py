@@ -31,6 +31,9 @@ IMPURE = (
     "_clients",
     "_callbacks",
     "memory",
+    "_releasing.folder",
+    "_releasing.migration",
+    "_releasing.release",
     "_determinism.__init__",
     "_determinism.constants",
     "_determinism.set_order",
@@ -42,7 +45,7 @@ IMPURE = (
 WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 """Pure modules that may log: they call user code, and report its errors."""
 
-WITH_IMPORTS = ("_state_machine.releases",)
+WITH_IMPORTS = tuple(f"_state_machine.{name}" for name in ("code", "releases", "sources"))
 """Pure modules that may find and import code, which is the same in every run."""
 
 WITH_INTROSPECTION = tuple(

@@ -92,7 +92,7 @@ def test_a_page_gets_only_ours(
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     shutil.copy(ROOT / "apps/todo/wraft.lock", app)
     build = ("env", f"XDG_CACHE_HOME={tmp_path / 'cache'}", wraft, "web", "build", "--no-brotli")
-    run(wraft, "web", "release", cwd=app)
+    run(wraft, "release", cwd=app)
     run(*build, cwd=app)
 
     pyproject = app / "pyproject.toml"

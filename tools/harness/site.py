@@ -44,8 +44,8 @@ def build_site(out: Path, *apps: str, is_local: bool = True, is_demo: bool = Fal
 
 
 def release(app: Path) -> str:
-    """Run `wraft web release` for an app that a test has written; return it for `build_site`."""
-    subprocess.run([sys.executable, "-m", "wraft", "web", "release", app], check=True)
+    """Run `wraft release` for an app that a test has written; return it for `build_site`."""
+    subprocess.run([sys.executable, "-m", "wraft", "release", app], check=True)
     return str(app)
 
 

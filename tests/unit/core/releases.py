@@ -3,7 +3,6 @@
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from hashlib import sha256
 from importlib import import_module, invalidate_caches
 from itertools import count
 from pathlib import Path
@@ -13,11 +12,14 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core._state_machine.releases import RELEASES, extract
+from wraft.core._releasing.folder import write_files
+from wraft.core._state_machine.code import extract
+from wraft.core._state_machine.releases import RELEASES
+from wraft.core._state_machine.sources import Sources
 
 _STATE = """
 from msgspec import Struct
-from wraft.core import Context, Refused, command
+from wraft.core import Context, Refused, command, query
 
 from {package}.rules import tidy
 
@@ -46,6 +48,10 @@ class Expenses(Struct):
     @command
     def lend(self, context: Context, number: int) -> None:
         context.call_at(context.now + 1000, Expenses.{delete}, number)
+
+    @query
+    def find(self, number: int) -> Expense:
+        return self.list_{renames}[number]
 
     @staticmethod
     def migrate(data, version):
@@ -115,13 +121,11 @@ class Builds:
         (package / RELEASES).mkdir(parents=True)
         for number, code in [*enumerate(history, 1), *([(2, fork)] if fork else [])]:
             code.write(package)
-            copy = package / RELEASES / f"r{number}_{sha256(repr(code).encode()).hexdigest()[:16]}"
-            (copy / package.name).mkdir(parents=True)
-            for name, text in extract(f"{package.name}.state", package).items():
-                (copy / name).write_text(text)
-            (copy / "__init__.py").write_text(
-                f"STATE = '{package.name}.state:Expenses'; AMENDS = ()"
-            )
+            saved = extract(Sources(f"{package.name}.state", self.folder), "Expenses")
+            assert saved
+            manifest = f"APP = 'Expenses'; STATE = {saved.state!r}; AMENDS = {{}}"
+            copy = package / RELEASES / f"r{number}_{saved.fingerprint()}"
+            write_files(copy, {**saved.files, "__init__.py": manifest})
         (running or history[-1]).write(package)
         invalidate_caches()
         return import_module(f"{package.name}.state").Expenses

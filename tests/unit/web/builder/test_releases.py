@@ -1,4 +1,4 @@
-"""`wraft web release` saves each version of a State, and refuses one that could lose data."""
+"""`wraft release` saves each version of a State, and refuses one that could lose data."""
 
 import importlib
 import os
@@ -14,22 +14,23 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
+from wraft.core._state_machine.code import extract
 from wraft.core._state_machine.releases import (
-    extract,
-    is_released,
     read_release,
     release_name,
     releases_in,
     releases_of,
 )
+from wraft.core._state_machine.sources import Sources
 from wraft.core._state_machine.timeline import Contents, Timeline
+from wraft.core.unstable import Mode
 from wraft.web._shell.storage.data_file import decode_file, encode_file
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.history import RECORD, check_history, record_of, restore
 from wraft.web._tools.builder.inspection import empty_view, release_app
 from wraft.web._tools.builder.project import read_app
 from wraft.web._tools.builder.pyodide import Pyodide
-from wraft.web._tools.builder.releases import Mode, make_release
+from wraft.web._tools.builder.releases import make_release
 from wraft.web._tools.builder.wheels import Wheelhouse
 from wraft.web._tools.cli import create_app
 
@@ -70,6 +71,10 @@ def migrate(step: str, condition: str = "version < 2") -> str:
             {step}
         return data
 """
+
+
+def convert(step: str) -> str:
+    return migrate(step).replace("migrate", "migrate_command")
 
 
 class Project:
@@ -142,7 +147,7 @@ def test_only_a_change_of_the_states_code_makes_a_release(project: Project) -> N
     project.edit({"# more": "# a comment", "a view": "another view"})
     assert project.run("check") == ""
     project.edit({"tea": "coffee"})
-    assert "unreleased changes: run `wraft web release" in project.refusal("check")
+    assert "unreleased changes: run `wraft release" in project.refusal("check")
     assert "made release 2" in project.run()
     with project.imported():
         releases = releases_of(importlib.import_module("store.state").Shop)
@@ -198,14 +203,6 @@ def test_without_git_the_site_has_the_lost_releases(project: Project) -> None:
     assert (project.run("check"), project.numbers()) == ("", [1, 1, 2])
 
 
-@pytest.mark.parametrize("command", ["Shop.sell", "[Shop.sell][0]"])
-def test_the_command_of_a_timer_cannot_be_renamed(project: Project, command: str) -> None:
-    project.edit({"* count": f"* context.call_at(context.now + 1, {command}, item)"})
-    project.run()
-    project.edit({"sell": "buy"})
-    assert "timers of release 2 call `sell`" in project.refusal()
-
-
 @pytest.mark.parametrize(
     "changes, advice",
     [
@@ -229,12 +226,19 @@ def test_the_command_of_a_timer_cannot_be_renamed(project: Project, command: str
         ({', "L"': ""}, "Invalid enum value 'L'"),
         ({"title: str": "title: date"}, "raise ValueError for them"),
         ({"Shop": "Store"}, 'app_name: ClassVar[str] = "Shop"'),
-        ({"# more": "state_version: ClassVar[int] = 1"}, "Remove `state_version`"),
-        ({"@command": "@command(since=1)"}, "and `since=` from Shop"),
+        ({"def sell": "def buy"}, "Invalid value 'sell'"),
+        ({"count": "number"}, "unknown field `count`"),
+        ({"item: int": "item: int, to: str"}, "missing required field `to`"),
+        ({"count": "number", "# more": convert("pass")}, "def migrate_command"),
+        ({"# more": convert("data['count']")}, "`migrate_command` has raised KeyError"),
+        ({"# more": convert("import os; data['item'] = hash(os.urandom(8))")}, "not deterministic"),
         ({"App(Shop": "App(lambda: Shop({1: []})"}, "the same state as `Shop()`"),
         ({"App(Shop": "App(lambda: Shop({})", "]] = {}": "]]"}, "Missing required argument"),
         ({"# more": "def show(self):\n        import js"}, "uses neither wraft.web nor js"),
-        ({"from datetime": "import not_installed\nfrom datetime"}, "'not_installed'"),
+        (
+            {"from datetime": "import not_installed\nfrom datetime", '"tea"': "not_installed"},
+            "'not_installed'",
+        ),
         ({"count: int = 1": "count=1"}, "must annotate its parameter count"),
         (
             {"store.state import": "wraft.web._tools.template.state import Items as"},
@@ -255,6 +259,7 @@ def test_a_change_that_could_lose_data_is_refused_with_advice(
         {"Item": "Article", '"L"': '"L", "XL"'},
         {"int = 1": "int = 2, to: str = ''"},
         {"# more": "tax: int = 0"},
+        {"count": "number", "# more": convert('data["number"] = data.pop("count", 1)')},
         {"# more": "@command\n    def close(self, context: Context) -> None: ..."},
         {"= {}": "= field(default_factory=lambda: {1: []})"},
         {"items": "things", "# more": migrate(RENAME)},
@@ -271,9 +276,8 @@ def test_a_safe_change_needs_nothing_else(project: Project, changes: dict[str, s
 @pytest.mark.parametrize(
     "changes, warning",
     [
-        ({"def sell": "def buy"}, "Invalid value 'sell'"),
-        ({"count": "number"}, "unknown field `count`"),
-        ({"item: int": "item: int, to: str"}, "missing required field `to`"),
+        ({"def sell": "def buy", "# more": convert("return None")}, "drops commands such as"),
+        ({"-> None": "-> int"}, "cannot read the result of `sell`"),
         ({"# more": migrate(EACH_ITEM + 'int(item["title"])')}, "rejects made-up values"),
     ],
 )
@@ -349,7 +353,7 @@ def test_a_draft_migrates_a_file_of_the_latest_release(project: Project) -> None
     project.edit({"items": "things", "# more": migrate(RENAME)})
     with project.imported():
         shop = importlib.import_module("store.state").Shop
-        releases_of(shop).is_draft = True
+        releases_of(shop).make_draft()
         assert decode_file(file, "store", shop()).state.things == {7: []}
 
 
@@ -365,7 +369,7 @@ def test_an_edited_copy_is_refused_until_it_is_amended(project: Project) -> None
 
 def test_code_beside_the_states_package_is_refused(project: Project) -> None:
     (project.package.parent / "prices.py").write_text("TAX = 1")
-    project.edit({"from datetime": "from prices import TAX\nfrom datetime"})
+    project.edit({"from datetime": "from prices import TAX\nfrom datetime", "* count": "* TAX"})
     assert "The State imports prices" in project.refusal()
     shutil.rmtree(project.releases)
     (project.package / "state.py").rename(project.package.parent / "shop.py")
@@ -385,7 +389,7 @@ def test_code_beside_the_states_package_is_refused(project: Project) -> None:
 def test_code_that_a_copy_would_run_differently_is_refused(
     project: Project, expression: str, name: str
 ) -> None:
-    project.edit({"from datetime": f"def lookup():\n    return {expression}\nfrom datetime"})
+    project.edit({'"tea"': expression})
     assert f"store/state.py uses {name}" in project.refusal()
 
 
@@ -401,19 +405,19 @@ def test_a_view_that_changes_the_states_module_is_refused(
     project: Project, view: str, name: str
 ) -> None:
     tables = "RULES = {}\nLIMIT = 1\nclass Rule:\n    known = []\n"
-    project.edit({"from datetime": f"{tables}from datetime"})
+    project.edit({"from datetime": f"{tables}from datetime", '"tea"': "RULES, LIMIT, Rule"})
     project.run()
     with (project.package / "page.py").open("a") as page:
         page.write(f"import store.state\n{view}\n")
     assert f"store.state.{name} is missing or different" in project.refusal()
 
 
-def test_a_helper_that_the_copy_would_lose_with_the_view_is_refused(project: Project) -> None:
+def test_a_helper_that_needs_the_view_is_refused(project: Project) -> None:
     helper = "from wraft.web import html\nclass Price:\n    def show(self):\n        html.p()\n"
     (project.package / "prices.py").write_text(helper)
     user = "from store import prices\ndef price():\n    return prices.Price()\n"
-    project.edit({"from datetime": f"{user}from datetime"})
-    assert "store.prices.Price is missing or different" in project.refusal()
+    project.edit({"from datetime": f"{user}from datetime", '"tea"': "price()"})
+    assert "needs wraft.web in store/prices.py" in project.refusal()
 
 
 def test_the_state_of_a_library_gets_a_warning_and_no_release(tmp_path: Path) -> None:
@@ -437,8 +441,12 @@ def test_our_apps_have_their_latest_release(folder: Path) -> None:
     (releases,) = folder.glob("src/*/_releases")
     check_history(read_app(folder), folder / "site", print)
     latest = runpy.run_path(str(releases / release_name(releases_in(releases)[-1]) / "__init__.py"))
-    code = extract(latest["STATE"].partition(":")[0], releases.parent)
-    assert is_released(code, releases), "run `make app-releases`, and commit the result"
+    module, _, name = latest["STATE"].partition(":")
+    code = extract(Sources(module, folder / "src"), name)
+    assert code
+    assert code.fingerprint() == releases_in(releases)[-1].hash, (
+        "run `make app-releases`, and commit the result"
+    )
 
 
 @pytest.mark.slow
@@ -486,7 +494,10 @@ def test_the_page_must_get_each_release_and_what_it_imports(
         check()
     (project.folder / ".gitignore").unlink()
     check()
-    for change in {"from datetime": "import pytest\nfrom datetime"}, {"import pytest\n": ""}:
+    for change in (
+        {"from datetime": "import pytest\nfrom datetime", '"tea"': "pytest.mark"},
+        {"pytest.mark": "'tea'"},
+    ):
         project.edit(change)
         project.run()
     with pytest.raises(BuildError, match=r"r2.* imports pytest: keep it"):
@@ -498,5 +509,5 @@ def test_a_release_does_not_copy_an_ignored_module(project: Project) -> None:
     (project.package / "local.py").write_text("KEY = 'SECRET'\n")
     (project.folder / ".gitignore").write_text("src/store/local.py\n")
     optional = "try:\n    from store.local import KEY\nexcept ImportError:\n    KEY = ''\n\n"
-    project.edit({"class Item": f"{optional}class Item"}, "state.py")
+    project.edit({"class Item": f"{optional}class Item", '"tea"': "KEY"}, "state.py")
     assert "git-ignored" in project.refusal()

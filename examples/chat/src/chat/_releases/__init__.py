@@ -1,4 +1,4 @@
-# Written by `wraft web release`. Commit this file and do not edit it: stored data depends on it.
+# Written by `wraft release`. Commit this file and do not edit it: stored data depends on it.
 # ruff: noqa
 # ruff: noqa: PGH004
 # fmt: off

@@ -60,6 +60,7 @@ GROUPS: Final = {
         "run": Lazy("node._cli.run:run", "run a member until SIGTERM or Ctrl-C"),
         "init": Lazy("node._cli.admin:init", "initialize a cluster of running members"),
         "wait": Lazy("node._cli.status:wait", "wait until all voters are up and in sync"),
+        "release": Lazy("cli._release:release", "save a State's code, to update a cluster"),
         "members": Lazy("node._cli.admin:members", "list or change the members"),
         "token": Lazy("node._cli.credentials:token", "create, list or revoke client tokens"),
         "transfer": Lazy("node._cli.admin:transfer", "make another voter the leader"),

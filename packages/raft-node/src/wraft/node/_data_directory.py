@@ -5,6 +5,9 @@ It contains `member.json` (the identity), the journal, the control socket, `appl
 on `lock`, which the operating system releases when the process exits, even after SIGKILL or if
 forked children are still running.
 
+`_releases` has the State's code as the cluster used it, for `wraft release --from`. A member never
+runs it.
+
 A state that differed from the cluster's is backed up to `corrupt-first.backup` the first time, and
 to `corrupt-latest.backup` after that.
 """
@@ -16,7 +19,7 @@ import os
 import re
 import socket
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
@@ -203,6 +206,17 @@ class DataDirectory:
             ) from error
         self.identity = None
         return target
+
+    def keep_files(self, folder: str, files: Mapping[str, str]) -> None:
+        """Write the texts that a subdirectory does not have yet, in order.
+
+        :raises OSError: a file cannot be written
+        """
+        for name, text in files.items():
+            if not (path := self.path / folder / name).exists():
+                path.parent.mkdir(parents=True, exist_ok=True)
+                with write_file(path, OSError, replace=True) as file:
+                    file.write(text.encode())
 
     def keep_corrupt(self, backup: BackupFile) -> None:
         """Store a state that is about to be replaced. The first one is never overwritten.

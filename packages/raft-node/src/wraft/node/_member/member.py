@@ -21,11 +21,15 @@ from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
 from wraft.core.status import CorruptState
 from wraft.core.unstable import (
+    RELEASES,
     check_flag,
     check_methods,
     check_node_id,
     check_number,
     check_type,
+    cluster_release,
+    release_name,
+    releases_of,
     types_of_apply,
 )
 from wraft.node._data_directory import ADDRESSES, BackupFile, DataDirectory, Identity, default_name
@@ -223,6 +227,7 @@ class Member(Generic[S_co]):
             _stop_when_closed(self.node, stack)
             if directory is not None:  # The class may have been renamed or moved.
                 directory.save_identity(replace(identity, state=self.state_reference))
+                _keep_code(self.node, type(self._state), directory, stack)
             self.client_server.start(self.node, parts_of(self.transport))
             self._exit = stack.pop_all()
         if len(self._keys) > 1:
@@ -287,6 +292,26 @@ class Member(Generic[S_co]):
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""
         return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
+
+
+def _keep_code(
+    node: Node[Any], kind: type, directory: DataDirectory, stack: AsyncExitStack
+) -> None:
+    """Copy the State's code once the cluster uses it, in case it is edited without a release."""
+    releases, is_kept = releases_of(kind), False
+
+    def on_status(_: object) -> None:
+        nonlocal is_kept
+        if is_kept or releases.own is None or cluster_release(node) != releases.own:
+            return
+        is_kept = True
+        try:
+            directory.keep_files(f"{RELEASES}/{release_name(releases.own)}", releases.files())
+        except OSError as error:
+            _log.warning("the State's code was not copied to the data directory: %s", error)
+
+    stack.callback(node.observe_status(on_status))
+    on_status(None)
 
 
 def _stop_when_closed(node: Node[Any], stack: AsyncExitStack) -> None:

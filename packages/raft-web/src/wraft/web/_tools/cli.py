@@ -1,4 +1,4 @@
-"""Create, develop, release, build and serve WRaft web apps."""
+"""Create, develop, build and serve WRaft web apps."""
 
 from __future__ import annotations
 
@@ -41,7 +41,6 @@ web: Final = _Group(help=__doc__)
 web.add_command(
     Lazy("web._tools.builder.serve:serve", "Serve a site, introducer and keeper."), "serve"
 )
-_apps_argument: Final = click.argument("apps", metavar="[APP]...", nargs=-1, default=["."])
 
 
 def _say(line: str) -> None:
@@ -73,38 +72,24 @@ def dev(folder: Path, port: int | None, *, no_open: bool) -> None:
         print()
 
 
-@web.command()
-@_apps_argument
-@option(
-    "--from SITE",
-    "restore lost releases from a site's folder or its APP/releases.json, as well as git",
-    "sites",
-    type=Path,
-    multiple=True,
-)
-@option(
-    "--discard NAME ...",
-    "first delete these releases, which must never have been deployed; * is a wildcard",
-)
-@option("--amend", "accept edits to earlier releases")
-def release(
-    apps: Sequence[str], sites: Sequence[Path], discard: Sequence[str], *, amend: bool
-) -> None:
-    """Save the State's code as the next release. APP is as for `build`."""
+def release(name: str, sites: Sequence[Path], discard: Sequence[str], *, amend: bool) -> None:
+    """Run `wraft release` for an app."""
     from wraft.web._tools.builder import (  # noqa: PLC0415  (it needs an extra)
         history,
         inspection,
         project,
     )
 
-    for name in apps:
+    try:
         app = project.read_app(project.find_app(name, project.find_root(Path.cwd())))
-        history.restore(app, sites, discard, _say)
-        inspection.release_app(app, _say, "amend" if amend else "release")
+        history.restore(app, sites, discard, print)
+        inspection.release_app(app, print, "amend" if amend else "release")
+    except BuildError as error:
+        raise click.ClickException(str(error)) from error
 
 
 @web.command()
-@_apps_argument
+@click.argument("apps", metavar="[APP]...", nargs=-1, default=["."])
 @option("--out DIR", "the folder to write the site to", type=Path, default="site")
 @option(
     "--introducer URL",

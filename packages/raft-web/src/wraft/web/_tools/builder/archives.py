@@ -34,7 +34,12 @@ MODULES: Final = "modules.zip"
 PACKAGES: Final = "site-packages/"
 """Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
-_HOST_ONLY: Final = ("wraft/web/_static/", "wraft/web/_tools/", "wraft/web/testing.py")
+_HOST_ONLY: Final = (
+    "wraft/core/_releasing/",
+    "wraft/web/_static/",
+    "wraft/web/_tools/",
+    "wraft/web/testing.py",
+)
 """Files that no page can use."""
 
 _ALWAYS: Final = (

@@ -7,14 +7,19 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import subprocess
-from collections.abc import Mapping, Sequence
-from fnmatch import fnmatch
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from wraft.core.unstable import RELEASE_NAME, RELEASES
+from wraft.core.unstable import (
+    RELEASE_NAME,
+    RELEASES,
+    ReleaseError,
+    discard_releases,
+    discarded_in,
+    write_files,
+)
 from wraft.transport.common import JsonDecoder
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import App
@@ -22,7 +27,6 @@ from wraft.web._tools.builder.project import App
 RECORD: Final = "releases.json"
 """The file next to an app's page that has the files of its releases, by their paths in `src`."""
 
-_DISCARDED: Final = "discarded.txt"
 _FILE: Final = re.compile(rf"(\w+/{RELEASES}/{RELEASE_NAME.pattern})(/\w+)+\.py")
 
 
@@ -53,7 +57,7 @@ def release_command(app: App) -> str:
     """Return the command that releases this app from the current folder."""
     folder, here = app.folder.resolve(), Path.cwd()
     path = folder.relative_to(here) if folder.is_relative_to(here) else folder
-    return f"wraft web release {path}".removesuffix(" .")
+    return f"wraft release {path}".removesuffix(" .")
 
 
 def restore(app: App, sites: Sequence[Path], discard: Sequence[str], say: Say) -> None:
@@ -66,44 +70,18 @@ def restore(app: App, sites: Sequence[Path], discard: Sequence[str], say: Say) -
     write_files(source, lost)
     for name in sorted({name.split("/")[2] for name in lost}):
         say(f"restored {name} of {app.name}")
-    for pattern in discard:
-        copies = [one.parent for one in sorted(source.glob(f"*/{RELEASES}/*/__init__.py"))]
-        if not (copies := [one for one in copies if fnmatch(one.name, pattern)]):
-            raise BuildError(f"--discard {pattern}: {app.name} has no release with this name")
-        for copy in copies:
-            names = sorted({*_discarded(copy.parent), copy.name})
-            write_files(copy.parent, {_DISCARDED: "\n".join(names) + "\n"})
-            shutil.rmtree(copy)
-            say(f"discarded {copy.name} of {app.name}")
-
-
-def add_release(copy: Path, files: Mapping[str, str]) -> None:
-    """Write a release. If the same one was once discarded, it is protected again."""
-    write_files(copy, files)
-    if copy.name in (names := _discarded(copy.parent)):
-        others = "".join(f"{name}\n" for name in names if name != copy.name)
-        write_files(copy.parent, {_DISCARDED: others})
-
-
-def write_files(folder: Path, files: Mapping[str, str]) -> None:
-    """Write texts to their paths in a folder."""
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text, encoding="utf-8", newline="\n")
-
-
-def _discarded(folder: Path) -> list[str]:
-    path = folder / _DISCARDED
-    return (
-        [one[0] for one in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
-    )
+    copies = [one.parent for one in sorted(source.glob(f"*/{RELEASES}/*/__init__.py"))]
+    try:
+        discard_releases(copies, discard, say)
+    except ReleaseError as error:
+        raise BuildError(f"{app.name}: {error}") from error
 
 
 def _is_lost(app: App, file: str) -> bool:
     if not (match := _FILE.fullmatch(file)):
         return False
     copy = app.folder / "src" / match[1]
-    return not (copy / "__init__.py").exists() and copy.name not in _discarded(copy.parent)
+    return not (copy / "__init__.py").exists() and copy.name not in discarded_in(copy.parent)
 
 
 def _lost_in_site(app: App, site: Path) -> dict[str, str]:

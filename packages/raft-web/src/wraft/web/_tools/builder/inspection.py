@@ -14,9 +14,10 @@ from html import escape
 from pathlib import Path
 from typing import Final, cast
 
+from wraft.core.unstable import Mode
 from wraft.web._tools.builder import BuildError, Say
 from wraft.web._tools.builder.project import App, read_app
-from wraft.web._tools.builder.releases import Mode, make_release
+from wraft.web._tools.builder.releases import make_release
 from wraft.web._tools.builder.typescript import declarations
 from wraft.web.html import Element, Node
 

@@ -79,7 +79,7 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
         asyncio.get_running_loop().call_later(_CHECK_INTERVAL, check_unchanged)
         checks.check_unchanged()
 
-    releases_of(type(page.make_state())).is_draft = True
+    releases_of(type(page.make_state())).make_draft()
     checks = StateChecks(lambda error: _report("nondeterminism", str(error)), on_failed=on_failed)
     page.options, page.mount = page.options._replace(checks=checks), mount_watched
     check_unchanged()

@@ -1,8 +1,0 @@
-# Written by `wraft web release`. Commit this file and do not edit it: stored data depends on it.
-# ruff: noqa
-# ruff: noqa: PGH004
-# fmt: off
-# isort: skip_file
-# mypy: ignore-errors
-STATE = 'todo.state:TodoState'
-AMENDS = {}

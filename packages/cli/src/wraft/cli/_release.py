@@ -1,0 +1,45 @@
+"""`wraft release`, which wraft-web implements for apps, and wraft-node for other States."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from pkgutil import resolve_name
+
+import click
+
+from wraft.cli.unstable.options import Command, option
+
+
+@click.command(cls=Command)
+@click.argument("names", metavar="[STATE]...", nargs=-1, default=["."])
+@option(
+    "--from PATH",
+    "restore earlier code from a member's data directory or, for a web app, from a site's folder "
+    "or its APP/releases.json",
+    "places",
+    type=Path,
+    multiple=True,
+)
+@option(
+    "--discard NAME ...",
+    "first delete these releases, which no cluster must ever have used; * is a wildcard",
+)
+@option("--amend", "accept edits to earlier releases")
+def release(
+    names: Sequence[str], places: Sequence[Path], discard: Sequence[str], *, amend: bool
+) -> None:
+    """Save a State's code as its next release.
+
+    STATE is module:Class, the name of an installed State, or a web app's folder (default: .).
+    """
+    for name in names:
+        module = "web._tools.cli" if _is_app(name) else "node._cli.release"
+        try:
+            resolve_name(f"wraft.{module}:release")(name, places, discard, amend=amend)
+        except ModuleNotFoundError as error:
+            wanted = "wraft[web]" if _is_app(name) else "wraft"
+            raise click.ClickException(f"{error.name} is missing: install {wanted}") from error
+
+
+def _is_app(name: str) -> bool:
+    files = Path(name, "pyproject.toml"), Path("apps", name, "pyproject.toml")
+    return any(file.is_file() and b"[tool.wraft" in file.read_bytes() for file in files)

@@ -1,0 +1,51 @@
+"""Adds releases to a ``_releases`` folder, and deletes them."""
+
+import shutil
+from collections.abc import Mapping, Sequence
+from fnmatch import fnmatch
+from pathlib import Path
+from typing import Final
+
+from wraft.core._releasing import ReleaseError, Say
+from wraft.core._state_machine.releases import HEADER, RELEASE_NAME
+
+_DISCARDED: Final = "discarded.txt"
+
+
+def discard_releases(copies: Sequence[Path], patterns: Sequence[str], say: Say) -> None:
+    """Delete the releases whose names match a pattern, and record that they are not lost.
+
+    :raises ReleaseError: a pattern matches none
+    """
+    for pattern in patterns:
+        if not (found := [one for one in copies if fnmatch(one.name, pattern) and one.exists()]):
+            raise ReleaseError(f"--discard {pattern}: there is no release with this name")
+        for copy in found:
+            names = sorted({*discarded_in(copy.parent), copy.name})
+            write_files(copy.parent, {_DISCARDED: "\n".join(names) + "\n"})
+            shutil.rmtree(copy)
+            say(f"discarded {copy.name}")
+
+
+def add_release(copy: Path, files: Mapping[str, str]) -> None:
+    """Write a release. If the same one was once discarded, it is protected again."""
+    write_files(copy.parent, {"__init__.py": HEADER})
+    write_files(copy, files)
+    if copy.name in (names := discarded_in(copy.parent)):
+        others = "".join(f"{name}\n" for name in names if name != copy.name)
+        write_files(copy.parent, {_DISCARDED: others})
+
+
+def write_files(folder: Path, files: Mapping[str, str]) -> None:
+    """Write texts to their paths in a folder."""
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8", newline="\n")
+
+
+def discarded_in(folder: Path) -> list[str]:
+    """Return the names of the releases that were deliberately deleted from a folder."""
+    path = folder / _DISCARDED
+    return (
+        [one[0] for one in RELEASE_NAME.finditer(path.read_text("utf-8"))] if path.is_file() else []
+    )

@@ -1,0 +1,314 @@
+"""Checks that a new release can load the data of all earlier ones.
+
+No real data is needed, because examples covering every field are generated from the types.
+"""
+
+# ruff: noqa: TID251 - it decodes only what it has encoded
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import Any, Final, NamedTuple
+
+import msgspec
+from msgspec import DecodeError, ValidationError, inspect, msgpack
+
+from wraft.core._determinism import check_migrate
+from wraft.core._releasing import ReleaseError, Say
+from wraft.core._state_machine.commands import commands_of, queries_of
+from wraft.core._state_machine.introspection import types_of_apply
+from wraft.core._state_machine.releases import app_name_of_class
+from wraft.core._state_machine.stored import (
+    CommandDecoder,
+    HasFields,
+    SchemaMismatch,
+    StateDecoder,
+    is_array,
+)
+from wraft.core.interfaces import SnapshotState
+
+_MIGRATE: Final = """. For example:
+
+    @staticmethod
+    def migrate(data: dict, version: int) -> dict:
+        if version < {}:
+            data["new_name"] = data.pop("old_name")
+        return data
+"""
+
+_MIGRATE_COMMAND: Final = """. Convert it, or return None to drop it. For example:
+
+    @staticmethod
+    def migrate_command(command: dict, version: int) -> dict | None:
+        if version < {} and command["type"] == "add":
+            command["new_name"] = command.pop("old_name")
+        return command
+"""
+
+_PLAIN: Final[dict[type, Any]] = {
+    inspect.BoolType: True,
+    inspect.BytesType: "YQ==",
+    inspect.ByteArrayType: "YQ==",
+    inspect.DateType: "2000-01-01",
+    inspect.TimeType: "00:00:00",
+    inspect.TimeDeltaType: "PT1S",
+    inspect.DecimalType: "1.5",
+    inspect.UUIDType: "00000000-0000-0000-0000-000000000001",
+}
+
+
+class Loaded(NamedTuple):
+    """An imported release."""
+
+    number: int
+    state: Any
+    """Its empty state."""
+
+
+def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> None:
+    """Check a release against those with a lower number.
+
+    :raises ReleaseError: existing data or timers would be lost, or be converted wrongly
+    """
+    number, new, kind = release.number, release.state, type(release.state)
+    earlier = [one for one in reversed(releases) if one.number < number]
+    for old in earlier:
+        _compare_types(old.state, new)
+        warn: Say = say if old.number == earlier[0].number else lambda _: None
+        _check_commands(old, new, warn)
+        _warn_of_clients(old, kind, warn)
+    if isinstance(new, SnapshotState):
+        return  # Its `restore` reads a format that only the app knows.
+    for old in earlier:
+        for data, _ in _states(old.state) if hasattr(kind, "migrate") else ():
+            if error := check_migrate(kind, msgpack.decode(data), old.number):
+                raise ReleaseError(  # The advice after the first sentence is meant for commands.
+                    f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
+                    "Compute new values only from `data` and constants, and sort any sets"
+                )
+        _check_states(old.state, old.number, StateDecoder(kind, number), say)
+    for data, _ in _states(new):  # as the next release will
+        with suppress(SchemaMismatch):
+            migrated = StateDecoder(kind, number + 1).fit(msgpack.decode(data), number)
+            if migrated == msgpack.decode(data):
+                continue
+        raise ReleaseError(
+            f"{kind.__name__}.migrate would convert data again that is already up to date. Put "
+            f"each step under a condition. For this release, that is `if version < {number}:`"
+        )
+
+
+def check_app_name(name: str, kind: type) -> None:
+    """:raises ReleaseError: the State could not open the data of the app with this name"""
+    if name != app_name_of_class(kind):
+        raise ReleaseError(
+            f'Existing data belongs to the app "{name}". To keep that name, add this to '
+            f'{kind.__name__}: app_name: ClassVar[str] = "{name}"'
+        )
+
+
+def _compare_types(old: Any, new: Any) -> None:
+    """Reject changes after which old data would still load, but mean something else."""
+    after = {key: (place, field) for key, _, place, field in _fields(inspect.type_info(type(new)))}
+    for key, owner, place, field in _fields(inspect.type_info(type(old))):
+        new_place, new_field = after.get(key, (place, field))
+        omits = isinstance(owner, inspect.StructType) and owner.cls.__struct_config__.omit_defaults
+        has_moved = is_array(owner) and new_place != place
+        if has_moved or (omits and repr(new_field.default) != repr(field.default)):
+            raise ReleaseError(
+                f"Stored data relies on the {'position' if has_moved else 'default'} of {key}. "
+                "Undo the change, or rename that class and convert its data in `migrate`"
+            )
+
+
+def _fields(root: inspect.Type) -> Iterator[tuple[str, HasFields, int, inspect.Field]]:
+    """Yield each field at any depth: "Class.field", its class, its position, and itself."""
+    todo: list[Any] = [root]
+    seen: set[int] = set()
+    while todo:
+        part = todo.pop()
+        if isinstance(part, tuple):
+            todo += part
+        elif isinstance(part, inspect.Type | inspect.Field) and id(part) not in seen:
+            seen.add(id(part))
+            todo += msgspec.structs.astuple(part)
+            if isinstance(part, HasFields):
+                for place, field in enumerate(part.fields):
+                    yield f"{part.cls.__name__}.{field.name}", part, place, field
+
+
+def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> None:
+    for place, (data, is_valid) in enumerate(_states(old)):
+        try:
+            if is_valid:
+                decoder.decode(data, number)
+            else:
+                decoder.fit(msgpack.decode(data), number)
+        except DecodeError as error:
+            cause = error.__cause__
+            is_from_migrate = cause is not None and not isinstance(cause, ValidationError)
+            if place and is_from_migrate and isinstance(cause, ValueError):
+                say(f"warning: test `migrate` yourself: it rejects made-up values ({cause})")
+                continue
+            message = f"The State cannot load the data of release {number}: {error}"
+            message += ".\n" if is_from_migrate else _MIGRATE.format(number + 1)
+            if place and cause:
+                message += (
+                    f"\nThis data was made up: {msgpack.decode(data)}\nIf real data never has such "
+                    "values, let `migrate` raise ValueError for them."
+                )
+            raise ReleaseError(message) from error
+
+
+def _check_commands(old: Loaded, new: Any, say: Say) -> None:
+    """Pending changes, timers and old clients still have the commands of earlier releases."""
+    old_type, new_type = types_of_apply(old.state)[0], types_of_apply(new)[0]
+    decoder: CommandDecoder[Any] = CommandDecoder(new_type)
+    for example, is_valid in _commands(old_type):
+        command = example
+        if hasattr(new, "migrate_command"):
+            command = _converted(new, msgpack.encode(example), old.number, say)
+        if command is None:
+            continue
+        try:
+            if is_valid:
+                msgpack.decode(msgpack.encode(command), type=new_type)
+            decoder.check(command)
+        except DecodeError as error:
+            raise ReleaseError(
+                f"The State no longer accepts the command {example} of release {old.number} "
+                f"({error}), which pending changes, timers and old clients may still have"
+                + _MIGRATE_COMMAND.format(old.number + 1)
+            ) from error
+
+
+def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
+    """Yield made-up commands as the log has them, with and without their optional arguments."""
+    info = inspect.type_info(kind)
+    for part in info.types if isinstance(info, inspect.UnionType) else (info,):
+        optional = set()
+        if isinstance(part, inspect.StructType) and part.cls.__struct_config__.omit_defaults:
+            optional = {field.encode_name for field in part.fields if not field.required}
+        for example in _examples(part):
+            data, is_valid = _encode(example, kind)
+            command = msgpack.decode(data)
+            if optional and isinstance(command, dict):
+                yield example | command, is_valid  # A made-up value may equal the default.
+                command = {name: one for name, one in command.items() if name not in optional}
+            yield command, is_valid
+
+
+def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
+    """Return what ``migrate_command`` makes of a command, or None if there is nothing to check."""
+    given = f"{msgpack.decode(data)} of release {number}"
+    try:
+        first, second = (state.migrate_command(msgpack.decode(data), number) for _ in range(2))
+    except ValueError as error:
+        say(f"warning: test `migrate_command` yourself: it rejects made-up values ({error})")
+        return None
+    except Exception as error:
+        raise ReleaseError(f"`migrate_command` has raised {error!r} for {given}") from error
+    if first != second:
+        raise ReleaseError(f"`migrate_command` is not deterministic for {given}")
+    if first is None:
+        say(f"warning: `migrate_command` drops commands such as {given}")
+    return first
+
+
+def _warn_of_clients(old: Loaded, kind: type, say: Say) -> None:
+    """Nothing converts queries and results, so old clients need them as they were."""
+    queries = queries_of(kind)
+    for name, query in queries_of(type(old.state)).items():
+        if name not in queries or not _fits(query.call_type, queries[name].call_type):
+            say(f"warning: clients of release {old.number} can no longer call the query `{name}`")
+    before = {**commands_of(type(old.state)), **queries_of(type(old.state))}
+    for name, method in {**commands_of(kind), **queries}.items():
+        if name in before and not _fits(method.result_type, before[name].result_type):
+            say(f"warning: clients of release {old.number} cannot read the result of `{name}`")
+
+
+def _fits(sent: Any, expected: Any) -> bool:
+    try:
+        for example in _examples(inspect.type_info(sent)):
+            data, is_valid = _encode(example, sent)
+            if is_valid:
+                msgpack.decode(data, type=expected)
+    except DecodeError:
+        return False
+    return True
+
+
+def _states(empty: Any) -> Iterator[tuple[bytes, bool]]:
+    """Yield the empty state and then made-up ones, as `_encode` returns them."""
+    if isinstance(empty, SnapshotState):
+        yield empty.snapshot(), True
+        return
+    yield msgpack.encode(empty), True
+    yield from (_encode(one, type(empty)) for one in _examples(inspect.type_info(type(empty))))
+
+
+def _encode(example: Any, kind: Any) -> tuple[bytes, bool]:
+    """Return an example as it would be stored, and whether its own type accepts its values."""
+    try:
+        return msgpack.encode(msgspec.convert(example, kind, str_keys=True)), True
+    except Exception:  # noqa: BLE001 - the app's `__post_init__` may raise anything
+        return msgpack.encode(example), False
+
+
+def _examples(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
+    """Return values of this type as JSON has them, with each field and each part of a union.
+
+    :param above: the enclosing classes, used to stop at recursive types
+    """
+    match kind:
+        case inspect.Metadata():
+            return _examples(kind.type, above)
+        case inspect.UnionType():
+            return [one for part in kind.types for one in _examples(part, above)]
+        case inspect.CollectionType():
+            return [[one] * (kind.min_length or 1) for one in _examples(kind.item_type, above)] or [
+                []
+            ]
+        case inspect.TupleType():
+            return _rows([_examples(part, above) for part in kind.item_types])
+        case inspect.DictType():
+            rows = _rows([_examples(kind.key_type, above), _examples(kind.value_type, above)])
+            return [{str(key): value} for key, value in rows] or [{}]
+    if isinstance(kind, HasFields):
+        return [] if kind.cls in above else _objects(kind, (*above, kind.cls))
+    return _scalars(kind)
+
+
+def _objects(kind: HasFields, above: tuple[type, ...]) -> list[Any]:
+    names = [field.encode_name for field in kind.fields]
+    columns = [_examples(field.type, above) for field in kind.fields]
+    if isinstance(kind, inspect.StructType) and kind.tag_field is not None:
+        names, columns = [kind.tag_field, *names], [[kind.tag], *columns]
+    rows = _rows(columns)
+    return rows if is_array(kind) else [dict(zip(names, row, strict=True)) for row in rows]
+
+
+def _rows(columns: list[list[Any]]) -> list[list[Any]]:
+    """Return the fewest rows that have each value of each column."""
+    count = max(map(len, columns), default=1) if all(columns) else 0
+    return [[column[row % len(column)] for column in columns] for row in range(count)]
+
+
+def _scalars(kind: inspect.Type) -> list[Any]:
+    match kind:
+        case inspect.LiteralType():
+            return list(kind.values)
+        case inspect.EnumType():
+            return [member.value for member in kind.cls]
+        case inspect.IntType() | inspect.FloatType():
+            usual = 1 if isinstance(kind, inspect.IntType) else 1.5
+            limits = (kind.ge, kind.le, None if kind.gt is None else kind.gt + usual)
+            return [next((limit for limit in limits if limit is not None), usual)]
+        case inspect.StrType():
+            texts = [letter * (kind.min_length or 1) for letter in "a1A"]
+            return [next((one for one in texts if re.search(kind.pattern or "", one)), texts[0])]
+        case inspect.DateTimeType():
+            return ["2000-01-01T00:00:00" + ("" if kind.tz is False else "Z")]
+    return [_PLAIN.get(type(kind))]

@@ -1,0 +1,205 @@
+"""Saves a State's code as a release, after checking that the copy behaves like the original."""
+
+import importlib
+import pkgutil
+import re
+import sys
+import tempfile
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from types import ModuleType
+from typing import Any, Final, Literal
+
+from wraft.core._releasing import ReleaseError, Say
+from wraft.core._releasing.folder import add_release, discard_releases, write_files
+from wraft.core._releasing.migration import Loaded, check_app_name, check_migration
+from wraft.core._state_machine.code import Code, module_of
+from wraft.core._state_machine.introspection import serializer_of, types_of_apply
+from wraft.core._state_machine.releases import (
+    RELEASES,
+    Copy,
+    Releases,
+    app_name_of_class,
+    copies_in,
+    read_release,
+    release_name,
+)
+from wraft.core._state_machine.sources import sources_of
+from wraft.core._state_machine.values import difference
+from wraft.core._types import Release
+from wraft.core.errors import InvalidState
+
+_VIEW_IMPORT: Final = re.compile(
+    r"^ *(?:from|import) (wraft\.web|wraft import web|js|pyodide|pyscript)\b", re.MULTILINE
+)
+_INTROSPECTION: Final = re.compile(
+    r"\b(__(doc|file|import|module|package|path)__|getdoc|importlib|pkgutil|sys\.modules)\b"
+    r"|__subclasses__|(?<!getLogger\()(?<!\.)__name__(?! == '__main__')"
+)
+
+
+Mode = Literal["check", "release", "amend"]
+"""Whether to write nothing, to add a release if needed, or to also accept edits to earlier ones."""
+
+
+def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> None:
+    """Check a State's releases, and add one if its code differs from the latest.
+
+    :param title: what messages call it
+    :raises ReleaseError: the State cannot be saved, or could lose data. Nothing was written
+    """
+    kind = type(state)
+    releases, (folder, home) = Releases(kind), _place_of(kind)
+    if (code := releases.code) is None:
+        raise ReleaseError(f"{title} must be a top-level class in a source file")
+    _check_initial_state(state)
+    if not releases.all:
+        _check_not_renamed(state, copies_in(folder, home))
+    amends = _edited(releases, may_be_edited=mode == "amend")
+    saved = {
+        copy.folder.name: Loaded(one.number, _load(copy, f"Release {copy.folder.name}"))
+        for one, copy in releases.copies.items()
+    }
+    earlier = list(saved.values())
+    for name in amends:
+        check_migration(earlier, saved[name], say)
+    if releases.is_released and not amends:
+        _compare_modules(code, releases.copies[releases.all[-1]])
+        check_migration(earlier, earlier[-1], lambda _: None)  # A merge may have added releases.
+        if mode != "check":
+            say(f"{title} has no changes since release {releases.number}")
+    elif mode != "check":
+        release, files = Release(releases.next_number, code.fingerprint()), releases.files(amends)
+        _check_copy(code, files, home)
+        check_migration(earlier, Loaded(release.number, state), say)
+        add_release(folder / release_name(release), files)
+        say(f"made release {release.number} of {title}: commit {folder}")
+
+
+def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str], say: Say) -> None:
+    """Discard the State's releases that match a pattern, and add those that other folders have.
+
+    :raises ReleaseError: a folder has none, or a pattern matches none
+    """
+    (folder, home), app = _place_of(kind), app_name_of_class(kind)
+    found: list[Path] = []
+    for other in others:
+        if not (copies := copies_in(other / RELEASES, home)):
+            raise ReleaseError(
+                f"--from {other}: it has no copy of the code. Use the data directory of a member "
+                "that ran the earlier code"
+            )
+        for copy in copies.values():
+            check_app_name(copy.app, kind)
+            found.append(copy.folder)
+    own = [copy.folder for copy in copies_in(folder, home).values() if copy.app == app]
+    discard_releases(own, discard, say)
+    for source in found:
+        if not (folder / source.name / "__init__.py").exists():
+            add_release(folder / source.name, read_release(source))
+            say(f"restored {source.name}")
+
+
+def _place_of(kind: type) -> tuple[Path, str]:
+    """Return the folder of a State's releases, and ``Sources.home``."""
+    if (sources := sources_of(kind)) is None:
+        raise ReleaseError(f"{kind.__name__} has no source file")
+    return sources.folder / RELEASES, sources.home
+
+
+def _check_initial_state(state: Any) -> None:
+    name = type(state).__name__
+    try:
+        found = difference(state, type(state)(), name)
+    except TypeError as error:
+        found = str(error)
+    if found:
+        raise ReleaseError(
+            f"The app must start with the same state as `{name}()` ({found}). Put the initial "
+            "values into the defaults of its fields, and use no clock or random numbers there"
+        )
+
+
+def _check_not_renamed(state: Any, others: Mapping[Release, Copy]) -> None:
+    """If the class of another app in the folder is gone, this one is taken to replace it."""
+    for app, reference in {copy.app: copy.state for copy in others.values()}.items():
+        try:
+            exists = app_name_of_class(pkgutil.resolve_name(reference)) == app
+        except (ImportError, AttributeError):
+            exists = False
+        if not exists:
+            check_app_name(app, type(state))
+
+
+def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:
+    """Return the new fingerprints of the edited releases, by name."""
+    edited = {}
+    for release, copy in releases.copies.items():
+        try:
+            releases.require_unedited(release)
+        except InvalidState as error:
+            if not may_be_edited:
+                raise ReleaseError(str(error)) from error
+            edited[copy.folder.name] = copy.read().fingerprint()
+    return edited
+
+
+def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
+    """Reject code that would behave differently in the copy."""
+    for path, text in code.files.items():
+        if found := _VIEW_IMPORT.search(text):
+            raise ReleaseError(
+                f"The State needs {found[1]} in {path}. Move that code to the view, so that the "
+                "State uses neither wraft.web nor js"
+            )
+        if found := _INTROSPECTION.search(text):
+            raise ReleaseError(
+                f"{path} uses {found[0]}, which would behave differently in the saved copy of the "
+                "State. Write data and text as Python constants, and use `import` statements"
+            )
+    with tempfile.TemporaryDirectory() as scratch:
+        write_files(Path(scratch), files)
+        _load(copy := Copy(Path(scratch), home), "The copy of the State")
+        _compare_modules(code, copy)
+
+
+def _compare_modules(code: Code, copy: Copy) -> None:
+    """Reject a copy that lacks something which other code adds to the State's modules."""
+    for name in map(module_of, sorted(code.files.keys() & copy.read().files.keys())):
+        if name not in sys.modules:
+            continue
+        ours = _variables(sys.modules[name])
+        saved = _variables(importlib.import_module(f"{copy.package}.{name}"))
+        for key, value in saved.items():
+            if ours.get(key, value) != value:
+                raise ReleaseError(
+                    f"{name}.{key} is missing or different in the saved copy of the State, which "
+                    "has only the code that the State uses. Define it completely in one statement"
+                )
+
+
+def _variables(module: ModuleType) -> dict[str, object]:
+    """Return the constants and the sizes of the tables in a module and in its classes."""
+    found = dict(vars(module))
+    for name, value in vars(module).items():
+        if isinstance(value, type) and value.__module__ == module.__name__:
+            found |= {f"{name}.{key}": one for key, one in vars(value).items()}
+    return {
+        key: len(value) if isinstance(value, dict | list | set) else repr(value)
+        for key, value in found.items()
+        if "__" not in key and isinstance(value, dict | list | set | str | int | float | None)
+    }
+
+
+def _load(copy: Copy, title: str) -> Any:
+    """Return the empty state of a copy."""
+    try:
+        state = copy.load()
+        types_of_apply(state)
+        serializer_of(state, 0)
+    except Exception as error:
+        raise ReleaseError(
+            f"{title} cannot be loaded: {error!r}. The State must be a top-level class, and all "
+            "that it imports must be installed here"
+        ) from error
+    return state

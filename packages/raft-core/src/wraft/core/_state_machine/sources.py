@@ -1,0 +1,104 @@
+"""Finds the source files of a State's author, and remembers them as they were imported.
+
+The author's modules are those of the State's package, and whatever lies next to that package or
+single module, unless an installer put it there.
+"""
+
+import sys
+from contextlib import suppress
+from pathlib import Path
+from types import ModuleType
+from typing import Final
+from weakref import WeakKeyDictionary
+
+_IMPORTED: Final[WeakKeyDictionary[ModuleType, tuple[object, bytes]]] = WeakKeyDictionary()
+"""The source of modules, with their ``__spec__``, which a reload replaces."""
+
+
+class Sources:
+    """The author's modules.
+
+    :param module: the name of the State's module
+    :param root: the folder from which that name is imported
+    """
+
+    def __init__(self, module: str, root: Path) -> None:
+        self.module, self.root = module, root
+        parts = module.split(".")
+        names = (".".join(parts[: end + 1]) for end in range(len(parts)))
+        package = next((one for one in names if any(self._path(one).glob("__init__.py*"))), None)
+        self.home = package or module
+        """The outermost package that is not a namespace package, or else the single module."""
+        self.folder = self._path(package) if package else self._path(module).parent
+        self.known: set[str] = set()
+        """Other modules that count as the author's even if they are installed."""
+        self._is_installed = root.name.endswith("-packages") or any(root.glob("*.dist-info"))
+        self._imported: dict[Path, bytes] = {}
+
+    def file_of(self, module: str) -> Path | None:
+        """Return the file of a module, if it is the author's."""
+        if not self._may_own(module):
+            return None
+        path = self._path(module)
+        files = path / "__init__.py", path.with_name(f"{path.name}.py")
+        return next((one for one in files if one in self._imported or _is_file(one)), None)
+
+    def read(self, file: Path) -> bytes:
+        """Return what a file had when it was imported, or else what it has now."""
+        return self._imported[file] if file in self._imported else file.read_bytes()
+
+    def remember(self, main: ModuleType) -> None:
+        """Read the State's module and the author's other imported modules, once each."""
+        root = str(self.root)
+        for name, module in list(sys.modules.items()):
+            file = vars(module).get("__file__") if type(module) is ModuleType else None
+            if not file or not file.endswith(".py"):
+                continue
+            is_beside = file.startswith(root) and file[len(root) :].lstrip("/\\").startswith(
+                name.partition(".")[0]
+            )
+            if module is main or (is_beside and self._may_own(name)):
+                with suppress(OSError):
+                    if not _is_remembered(module):
+                        _IMPORTED[module] = module.__spec__, Path(file).read_bytes()
+                    self._imported[Path(file).absolute()] = _IMPORTED[module][1]
+
+    def _may_own(self, module: str) -> bool:
+        if f"{module}.".startswith(f"{self.home}.") or module in self.known:
+            return True
+        return not self._is_installed and module.partition(".")[0] not in {"wraft", "msgspec"}
+
+    def _path(self, module: str) -> Path:
+        return self.root.joinpath(*module.split("."))
+
+
+def sources_of(kind: type) -> Sources | None:
+    """Return the modules around a class, or None if its own has no file."""
+    module = sys.modules.get(kind.__module__)
+    if module is None or not (file := getattr(module, "__file__", None)):
+        return None
+    path = Path(file).absolute().with_suffix("")
+    if path.name == "__init__":
+        path = path.parent
+    parts = tuple(getattr(module.__spec__, "name", "").split("."))
+    if path.parts[-len(parts) :] != parts:  # a script
+        parts = (path.name,)
+    sources = Sources(".".join(parts), path.parents[len(parts) - 1])
+    sources.remember(module)
+    return sources
+
+
+def remember_sources(kind: type) -> None:
+    """Call this during the import, because a deployment may replace the files afterwards."""
+    if (module := sys.modules.get(kind.__module__)) and not _is_remembered(module):
+        sources_of(kind)
+
+
+def _is_remembered(module: ModuleType) -> bool:
+    return module in _IMPORTED and _IMPORTED[module][0] is module.__spec__
+
+
+def _is_file(path: Path) -> bool:
+    """Compare the case on every file system, so that the class `Item` is not `item.py`."""
+    named = path.parent if path.stem == "__init__" else path
+    return path.is_file() and any(one.name == named.name for one in named.parent.iterdir())

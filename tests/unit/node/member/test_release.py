@@ -1,0 +1,70 @@
+"""`wraft release` leads back from an edit that was made without a release."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from wraft.coordination import Coordination
+from wraft.core.unstable import releases_of
+
+SCRIPT = """
+import asyncio, sys
+from msgspec import Struct
+from wraft.core import Context, command, query
+from wraft.node import Member
+
+class Shop(Struct):
+    sold: int = 0
+
+    @command
+    def sell(self, context: Context) -> int:
+        self.sold += 1
+        return self.sold
+
+    @query
+    def total(self) -> int:
+        return self.sold
+
+async def main():
+    async with Member(Shop(), sys.argv[1], listen="127.0.0.1:0", data_directory="data") as member:
+        if "init" in sys.argv:
+            await member.init(alone=True)
+        await member.node.read(lambda _: None)
+        while member.node.status().state.release < int(sys.argv[2]):
+            await asyncio.sleep(0.01)
+        print(await member.node.propose(Shop.sell()))
+
+if __name__ == "__main__":
+    asyncio.run(main())
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("released_the_edit", [False, True])
+def test_the_data_directory_has_the_code_from_before_an_edit(
+    tmp_path: Path, released_the_edit: bool
+) -> None:
+    def run(arguments: str) -> str:
+        command = [sys.executable, *arguments.split()]
+        done = subprocess.run(
+            command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False
+        )
+        return done.stderr if done.returncode else done.stdout.strip()
+
+    key, script = run("-m wraft new"), tmp_path / "shop.py"
+    script.write_text(SCRIPT)
+    assert run(f"shop.py {key} 1 init") == "1"
+    script.write_text(SCRIPT.replace("+= 1", "+= 10").replace("total", "count"))
+    if released_the_edit:
+        assert "made release 1" in run("-m wraft release shop:Shop")
+    assert "`wraft release shop:Shop --from DATA_DIR`" in run(f"shop.py {key} 1")
+    said = run("-m wraft release shop:Shop --from data")
+    assert said.count("restored") == 1
+    assert "can no longer call the query `total`" in said
+    assert run(f"shop.py {key} 2") == "11"
+
+
+def test_coordination_has_its_latest_release() -> None:
+    assert releases_of(Coordination).is_released, "run `make app-releases`, and commit the result"
