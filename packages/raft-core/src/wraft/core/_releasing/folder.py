@@ -33,7 +33,10 @@ def add_release(copy: Path, files: Mapping[str, str]) -> None:
     write_files(copy, files)
     if copy.name in (names := discarded_in(copy.parent)):
         others = "".join(f"{name}\n" for name in names if name != copy.name)
-        write_files(copy.parent, {_DISCARDED: others})
+        if others:
+            write_files(copy.parent, {_DISCARDED: others})
+        else:
+            (copy.parent / _DISCARDED).unlink()
 
 
 def write_files(folder: Path, files: Mapping[str, str]) -> None:

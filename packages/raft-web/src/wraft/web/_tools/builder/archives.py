@@ -48,8 +48,9 @@ _ALWAYS: Final = (
     "import encodings.utf_8_sig, encodings.utf_16, encodings.utf_16_le, _strptime",
     "import traceback\ntry: import os; os.pth\nexcept Exception: traceback.format_exc()",
     "import ast, linecache, tokenize, unicodedata, warnings",
+    "import ast; ast.unparse(ast.Pass())",
 )
-"""Modules that Python imports lazily, for tracebacks, warnings, dates and codecs."""
+"""Modules that Python imports lazily, for tracebacks, warnings, dates, codecs and fingerprints."""
 
 _NAME_AND_VERSION: Final = re.compile(rb"^(?:Name|Version): .*\n", re.MULTILINE)
 
