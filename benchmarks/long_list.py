@@ -112,7 +112,7 @@ def _print_row(what: str, short: list[float], long: list[float]) -> None:
 def _create(page: Page, origin: str, items: int) -> str:
     """Open a saved file with so many items; return the link of the list."""
     todos = {f"{n:016x}": {"title": f"Item {n}", "completed": False} for n in range(items)}
-    saved = json.dumps({"app": "todo", "state_version": 0, "state": {"todos": todos, "name": ""}})
+    saved = json.dumps({"app": "todo", "release": 0, "state": {"todos": todos, "name": ""}})
     page.goto("about:blank")
     page.goto(f"{origin}/todo/#overview")
     page.wait_for_selector("html[data-raft=overview]", state="attached")

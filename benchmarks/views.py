@@ -101,7 +101,7 @@ def measure(site: Path, items: int, rounds: int) -> None:
 
 def _create(page: Page, origin: str, app: str, items: int) -> str:
     state = {"items": {f"a{n:015x}": {"text": f"Item {n}"} for n in range(items)}}
-    saved = json.dumps({"app": app, "state_version": 1, "state": state}).encode()
+    saved = json.dumps({"app": app, "release": 1, "state": state}).encode()
     page.goto(f"{origin}/{app}/#overview")
     page.wait_for_selector("html[data-raft=overview]", state="attached")
     page.locator("input[type=file]").set_input_files(

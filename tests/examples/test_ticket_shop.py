@@ -6,6 +6,8 @@ import json
 import os
 import shutil
 import signal
+import subprocess
+import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -30,9 +32,10 @@ from wraft.node._service.control_socket import LocalConnector
 
 SERVERS = (1, 2, 3)
 CHECKS = "        for seat in seats:\n"
-ON_UPGRADE = """
-    def on_upgrade(self, version: int) -> None:
-        self.sold = {seat: order.lower() for seat, order in self.sold.items()}
+MIGRATE = """
+    @staticmethod
+    def migrate(stored, version):
+        return stored | {"sold": {seat: order.lower() for seat, order in stored["sold"].items()}}
 """
 
 
@@ -41,13 +44,12 @@ def edit(file: Path, old: str, new: str) -> None:
     file.write_text(file.read_text().replace(old, new))
 
 
-def write_version_2(file: Path) -> None:
+def make_release_2(file: Path) -> None:
     """Make the ids of orders case-insensitive, which changes both a command and stored values."""
-    edit(file, "ClassVar[int] = 1", "ClassVar[int] = 2")
-    edit(
-        file, CHECKS, f"        order = order.lower() if context.version >= 2 else order\n{CHECKS}"
-    )
-    file.write_text(file.read_text() + ON_UPGRADE)
+    edit(file, CHECKS, f"        order = order.lower()\n{CHECKS}")
+    file.write_text(file.read_text() + MIGRATE)
+    wraft = Path(sys.executable).with_name("wraft")
+    subprocess.run([wraft, "release", "tickets:Tickets"], cwd=file.parent, check=True)
 
 
 class Servers:
@@ -137,7 +139,7 @@ def test_it_sells_out_through_a_crash_and_a_rolling_update(tmp_path: Path) -> No
             seen = [next(counts)]
 
             restart_during_sale(wait_until(servers.leader), signal.SIGKILL, 1)
-            write_version_2(shop / "tickets.py")
+            make_release_2(shop / "tickets.py")
             for number in SERVERS:
                 restart_during_sale(number, signal.SIGTERM, 100 * number + 1)
             buyers.buy_block(401, lambda: None)
@@ -147,7 +149,7 @@ def test_it_sells_out_through_a_crash_and_a_rolling_update(tmp_path: Path) -> No
         assert seen[0] == 500
         assert seen == sorted(set(seen), reverse=True)
 
-        wait_until(lambda: all(servers.status(n).state.version == 2 for n in SERVERS))
+        wait_until(lambda: all(servers.status(n).state.release == 2 for n in SERVERS))
         pages = [web.call(f"/orders?first={first}") for first in range(1, 501, 100)]
         stored = [(int(seat), order) for page in pages for seat, order in page.items()]
         assert [seat for seat, _ in stored] == [*range(1, 501)]

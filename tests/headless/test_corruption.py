@@ -14,6 +14,7 @@ from tests.waiting import wait_until
 pytestmark = [pytest.mark.slow, only_tcp]
 
 PROGRAM = """
+import os
 import random
 from msgspec import Struct
 from wraft.core import Context
@@ -23,7 +24,7 @@ class Words(Struct):
     luck: float = 0.0
 
     def apply(self, text: str, context: Context) -> float:
-        self.words.update(text.split())
+        self.words.update(text.split(os.environ.get("WORD_SEPARATOR")))
         if text == "dice":
             self.luck = random.random()
         return self.luck
@@ -76,10 +77,9 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
 
 @pytest.mark.nightly
 def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
-    new_cluster: Cluster, tmp_path: Path
+    new_cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    program = tmp_path / "words.py"
-    program.write_text(PROGRAM)
+    (tmp_path / "words.py").write_text(PROGRAM)
     member = new_cluster.member("a", state="words:Words")
     member.program = tmp_path
     member.start_alone(*STEADY)
@@ -93,7 +93,7 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     member.run("propose", '"more"')
     member.kill()
 
-    program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))
+    monkeypatch.setenv("WORD_SEPARATOR", "e")
     member.start_without_waiting(*STEADY)
     wait_until(lambda: "does not reproduce the state" in member.log)
     doctor = " ".join(member.call("doctor").out.split())
@@ -101,13 +101,13 @@ def test_a_killed_process_reports_a_replay_that_differs_and_keeps_its_data(
     assert "--accept-replay" in doctor
     member.stop()
 
-    program.write_text(PROGRAM)
+    monkeypatch.delenv("WORD_SEPARATOR")
     member.start()
     member.run("propose", '"more"')
     assert (member.status["state"]["error"], member.status["log"]["snapshot_index"]) == (None, 0)
     member.kill()
 
-    program.write_text(PROGRAM.replace("text.split()", "text.lower().split()"))
+    monkeypatch.setenv("WORD_SEPARATOR", "e")
     member.start()
     assert member.call("propose", '"more"').code
     member.run("snapshot", "--accept-replay")

@@ -23,14 +23,17 @@ SKIP = "force-new-cluster --skip"
 
 PROGRAM = """
 import os
+from pathlib import Path
 from msgspec import Struct
 from wraft.core import Context
 
 class Words(Struct):
     words: list[str] = []
 
-    def apply(self, word: COMMAND, context: Context) -> int:
+    def apply(self, word: str | int, context: Context) -> int:
         self.words.append(str(word))
+        if word == 1 and Path(__file__).parent.name == "small":
+            raise MemoryError
         if word == "recurse":
             self.apply(word, context)
         if word == "die":
@@ -39,18 +42,18 @@ class Words(Struct):
 """
 
 
-def program(directory: Path, command_type: str) -> Path:
+def program(directory: Path) -> Path:
     directory.mkdir()
-    (directory / "words.py").write_text(PROGRAM.replace("COMMAND", command_type))
+    (directory / "words.py").write_text(PROGRAM)
     return directory
 
 
 @pytest.fixture
 def members(new_cluster: Cluster, tmp_path: Path) -> list[MemberProcess]:
-    """Three voters that have applied "before". The first one leads, and also takes numbers."""
-    old, new = program(tmp_path / "old", "str"), program(tmp_path / "new", "str | int")
+    """Three voters that have applied "before". The first one leads, and has more memory."""
+    small, large = program(tmp_path / "small"), program(tmp_path / "large")
     members = [new_cluster.member(name, state="words:Words") for name in "abc"]
-    for member, directory in zip(members, (new, old, old), strict=True):
+    for member, directory in zip(members, (large, small, small), strict=True):
         member.program = directory
         member.start_without_waiting(*STEADY)
     members[0].init()

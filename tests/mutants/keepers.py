@@ -41,7 +41,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a new state version may drop stored fields",
-        "test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrate_it",
+        "test_a_renamed_field_is_an_error_at_any_depth",
         "core/_state_machine/stored.py",
         "in found if one.is_unknown or one.is_required]",
         "in found if one.is_required]",
@@ -62,11 +62,11 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # States that differ
     Mutant(
-        "a member without evidence repairs those whose replay differs",
-        "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
-        "core/_driver/corruption.py",
-        "return is_independent or source.evidence >= doubter.doubted",
-        "return True",
+        "a leader whose replay differs returns its results to healthy members",
+        "test_a_member_whose_replay_differs_waits_while_the_others_continue",
+        "core/_driver/apply.py",
+        "if remote and not machine.replay_error:",
+        "if remote:",
     ),
     Mutant(
         "a snapshot is made from the State that the program holds",
@@ -121,7 +121,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a member stops without recording its latest changes",
         "test_a_replay_that_differs_leaves_the_stored_data_alone",
         "core/_driver/corruption.py",
-        "index > self._evidence.index and not is_contested",
+        "index > max(self._recorded_index, self._snapshot_index)",
         "False",
     ),
     Mutant(
@@ -135,8 +135,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "members whose replay differs confirm each other's state",
         "test_a_member_that_was_absent_does_not_overrule_the_recorded_state",
         "core/_driver/corruption.py",
-        "if one.digest and not one.doubted}",
-        "if one.digest}",
+        "return  # It counts as absent, so that no tie is broken without it.",
+        "pass",
     ),
     Mutant(
         "a page saves a wrong file without a warning",
@@ -284,7 +284,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a member continues after a command has exhausted its stack",
-        "test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_apply_it",
+        "test_a_command_that_exhausts_the_stack_waits_for_a_member_that_can_apply_it",
         "core/_state_machine/state_machine.py",
         "error, MemoryError | RecursionError)",
         "error, MemoryError)",

@@ -50,8 +50,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a backup lacks acknowledged writes",
         "test_a_backup_has_every_acknowledged_write_even_at_a_member_that_is_behind",
         "core/_admin.py",
-        "await self._read(encode, timeout=timeout)",
-        "encode(None)",
+        "await self.confirm_leader(timeout=timeout)",
+        "pass",
     ),
     Mutant(
         "a restored cluster has the id of the old one",

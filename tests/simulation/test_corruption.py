@@ -11,7 +11,7 @@ from wraft.testing._simulation.profiles import COMPARE_INTERVAL
 @pytest.mark.parametrize(
     "name",
     [
-        pytest.param(name, marks=() if name == "updates" else pytest.mark.nightly)
+        pytest.param(name, marks=() if name == "rolling-updates" else pytest.mark.nightly)
         for name in sorted(PROFILES.keys() - {"corruption", "edits"})
     ],
 )
@@ -31,19 +31,14 @@ def test_corrupt_states_are_found_and_repaired() -> None:
     assert not counts["stuck"]
 
 
-def test_an_edited_program_destroys_nothing_that_a_majority_recorded() -> None:
-    counts = total_counts(range(25), PROFILES["edits"])
-    require(counts, ["edit", "edit reverted", "replay differed"])
-
-
-def test_an_edit_destroys_nothing_that_members_recorded_without_evidence() -> None:
-    """They stop before any comparison, and one that was absent catches up with the edit."""
-    require(total_counts([31018977, 1000189, 1000747], PROFILES["edits"]), ["edit", "clean stop"])
+def test_no_edit_or_release_loses_an_acknowledged_write() -> None:
+    counts = total_counts(range(15), PROFILES["edits"])
+    require(counts, ["edit", "release", "rollback", "deployment abandoned", "outdated member"])
 
 
 @pytest.mark.nightly
-def test_reverting_an_edit_restores_the_data_in_many_histories() -> None:
+def test_edits_and_releases_lose_nothing_in_many_histories() -> None:
     counts = total_counts(range(400), PROFILES["edits"])
-    require(counts, ["repaired", "replay accepted", "crash", "snapshots installed"])
+    require(counts, ["applied by release 2", "state timers", "crash", "snapshots installed"])
     assert counts["edit"] > 300
     assert not counts["stuck"]

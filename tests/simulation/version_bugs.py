@@ -1,37 +1,69 @@
-"""Bugs in the versions of the replicated state, and in members that cannot apply an entry."""
+"""Bugs in the releases of a State, and in members that cannot apply an entry."""
 
 from tests.simulation.known_bugs import Bug
 
-_SAFETY = ("state machine safety", "exactly once", "running")
+_SAFETY = ("releases", "state machine safety", "exactly once", "running")
 _UPDATES = "rolling-updates"
 
 VERSION_BUGS = (
     Bug(
-        "the leader raises the version although a member cannot apply it",
-        "common_version",
-        "min(members_versions(raft).values(),",
-        "max(members_versions(raft).values(),",
-        (),
-        shown_by="test_the_leader_raises_the_version_once_every_member_can_apply_it",
-    ),
-    Bug(
-        "the version of a member that has not said it is that of the leader",
-        "version_of",
-        "raft.headers.get(member, NO_HEADER).state_version",
-        "raft.headers.get(member, type(NO_HEADER)(state_version=9)).state_version",
-        (),
-        shown_by="test_the_leader_raises_the_version_once_every_member_can_apply_it",
-    ),
-    Bug(
-        "a command is appended although members cannot apply it",
-        "on_proposals",
-        "if proposal.state_version > configuration.state_version:",
+        "the leader switches although a member lacks the release",
+        "next_release",
+        "if blocking_members(raft):",
         "if False:",
-        ("running", "progress", *_SAFETY),
-        _UPDATES,
+        (),
+        shown_by="test_the_leader_switches_once_every_member_offers_the_same_release",
     ),
     Bug(
-        "a new version is in force before its configuration is applied",
+        "an offer outlives its connection",
+        "forget_offers",
+        "if peer in raft.connected",
+        "if True",
+        (),
+        shown_by="test_an_offer_ends_with_its_connection",
+    ),
+    Bug(
+        "edited code applies the entries of the release with its number",
+        "_program_of",
+        "release == self.own.release",
+        "release.number == self.own.release.number",
+        ("releases",),
+        "edits",
+    ),
+    Bug(
+        "a command of an earlier release is not converted",
+        "_apply_all",
+        "if batch.version != program.stored_version:",
+        "if False:",
+        ("releases",),
+        "edits",
+    ),
+    Bug(
+        "a timer of an earlier release is not converted",
+        "command_of",
+        "if timer.version == self.program.stored_version:",
+        "if True:",
+        ("releases",),
+        "edits",
+    ),
+    Bug(
+        "a command goes ahead of the switch although its meaning has changed",
+        "_fit",
+        "if hook is not None and",
+        "if False and",
+        ("releases",),
+        "edits",
+    ),
+    Bug(
+        "after a rollback, a queued command overtakes one that needs the newer release",
+        "_version_for",
+        "max([active, *pending])",
+        "active",
+        ("queue order",),
+        "edits",
+    ),
+    Bug(
+        "a configuration does not switch the release",
         "_apply_configuration",
         "if entry.kind == CONFIGURATION:",
         "if False:",
@@ -39,26 +71,17 @@ VERSION_BUGS = (
         _UPDATES,
     ),
     Bug(
-        "a snapshot does not restore the version in force",
+        "the newest code continues from a snapshot of an earlier release",
         "restore",
-        "self.use_version(version)",
-        "",
+        "self._program_of(snapshot.written_by)",
+        "self.own",
         _SAFETY,
         _UPDATES,
     ),
     Bug(
-        "an older program applies entries of a newer version",
-        "use_version",
-        "if version > self.supported_version:",
-        "if False:",
-        (*_SAFETY, "progress"),
-        _UPDATES,
-        shown_by="test_a_version_that_the_state_does_not_know_is_an_error",
-    ),
-    Bug(
         "a member skips an entry that it cannot apply",
         "_take_applicable",
-        "if not raft.versions.can_apply:",
+        "if not raft.code.can_apply:",
         "if False:",
         _SAFETY,
         _UPDATES,
@@ -74,7 +97,7 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log stays leader",
         "should_hand_over",
-        "voters or not raft.versions.can_apply",
+        "voters or not raft.code.can_apply",
         "voters",
         (),
         shown_by="test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log",
@@ -90,7 +113,7 @@ VERSION_BUGS = (
     Bug(
         "a leader hands over to a member that cannot apply the log",
         "best_successor",
-        "and state_versions.may_lead(raft, peer)",
+        "and releases.may_lead(raft, peer)",
         "",
         (),
         shown_by="test_a_voter_that_cannot_apply_the_log_is_no_successor",
@@ -98,7 +121,7 @@ VERSION_BUGS = (
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "_take_snapshot",
-        "if self.state_error or self.corruption.refusal or self.corruption.dispute:",
+        "if self.state_error or self.corruption.refusal:",
         "if False:",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",
@@ -114,7 +137,7 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log steps down before another one is up to date",
         "hand_over",
-        "elif raft.versions.can_apply or not state_versions.sees_able_member(raft):",
+        "elif raft.code.can_apply or not releases.sees_able_member(raft):",
         "else:",
         (),
         shown_by="test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date",

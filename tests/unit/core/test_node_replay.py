@@ -1,4 +1,7 @@
-"""A replay that does not reproduce the acknowledged state is reported, and changes nothing."""
+"""A replay that does not reproduce the acknowledged state is reported, and changes nothing.
+
+The subclasses of `Expenses` stand for changes in a dependency, which no fingerprint covers.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
@@ -59,32 +62,17 @@ class Validating(Expenses):
         super().add(title, year)
 
 
-class ValidatingWithMoreCommands(Validating):
-    @command
-    def clear(self, context: Context) -> None:
-        self.items.clear()
-
-
-class ValidatingWithAWiderType(Validating):
-    count: int | str = 0  # type: ignore[assignment]  # It stands for an edited class.
-
-
-class ValidatingWithAnotherField(Validating):
-    note: str = ""
-
-
 class DatedExpense(Expense):
     year: int = 0
 
 
 class Extended(Expenses):
-    """It keeps the old rules, and adds a version, a command, and a field at each depth."""
+    """It keeps the old rules, and adds a command, and a field at each depth."""
 
-    state_version: ClassVar[int] = 1
     items: dict[int, DatedExpense] = {}  # type: ignore[assignment]  # the next version
     years: set[int] = set()
 
-    @command(since=1)
+    @command
     def clear(self, context: Context) -> None:
         self.items.clear()
 
@@ -105,7 +93,6 @@ class Renamed(Struct):
     """A correct update that keeps no field."""
 
     app_name: ClassVar[str] = "expenses"
-    state_version: ClassVar[int] = 1
     titles: dict[int, str] = {}
     count: float = 0.5
 
@@ -126,6 +113,12 @@ class RenamedAndValidating(Renamed):
         super().save(context, title, year)
 
 
+def disguise(kind: type, original: type) -> None:
+    """Give a class the fingerprint of another, as if only a dependency had changed."""
+    releases, model = releases_of(kind), releases_of(original)
+    releases.own, releases.usable = model.own, model.usable
+
+
 class Site(People):
     """Members with any program."""
 
@@ -137,6 +130,7 @@ class Site(People):
 
     @asynccontextmanager
     async def run(self, state: Any, name: str = "ann") -> AsyncIterator[Node[Any]]:
+        disguise(type(state), Expenses)
         storage = self.storages.setdefault(name, MemoryStorage())
         async with Node(
             state,
@@ -190,7 +184,7 @@ async def test_a_replay_that_differs_leaves_the_stored_data_alone(
         async with site.run(Validating()) as node:
             error = str(node.status().state.error)
             assert f"replaying entries 1 to {len(site.log)} does not reproduce" in error
-            assert "start the program that wrote it" in error
+            assert "The log is intact: undo that change" in error
             with pytest.raises(StateFailed):
                 await titles(node)
             with pytest.raises(StateFailed):
@@ -286,7 +280,9 @@ async def test_a_replay_is_checked_after_a_crash_under_constant_load() -> None:
 
 
 @pytest.mark.parametrize("edited, healthy", [("ann", "ben"), ("ben", "ann")])
-async def test_a_healthy_member_repairs_one_whose_replay_differs(edited: str, healthy: str) -> None:
+async def test_a_member_whose_replay_differs_waits_while_the_others_continue(
+    edited: str, healthy: str
+) -> None:
     site = Site()
     async with site.run(Expenses()) as ann, site.run(Expenses(), "ben"):
         await write(ann)
@@ -295,18 +291,15 @@ async def test_a_healthy_member_repairs_one_whose_replay_differs(edited: str, he
     async with site.run(Validating(), edited) as node, site.run(Expenses(), healthy) as other:
         await mismatch(node)
         assert await titles(other) == ["Typo", "Hotel"]
-        await eventually(lambda: node.status().state.error is None)
-        assert await titles(node) == await titles(other) == ["Typo", "Hotel"]
-        (copy,) = site.kept
-        assert (copy.mismatch, copy.mismatch.members) == (
-            node.status().comparison.mismatch,
-            (edited,),
-        )
-    async with site.run(Validating(), edited) as node:
-        assert (node.state.items, node.status().state.error) == (other.state.items, None)
+        await other.propose(Expenses.save("Taxi", 26))
+        await asyncio.sleep(100 * RECORDED)
+        await mismatch(node)
+        assert not site.kept
+    async with site.run(Expenses(), edited) as node, site.run(Expenses(), healthy):
+        assert await titles(node) == ["Typo", "Hotel", "Taxi"]
 
 
-async def test_if_every_replay_differs_accepting_one_is_enough() -> None:
+async def test_a_replay_is_accepted_on_each_member() -> None:
     site = Site()
     async with site.run(Expenses()) as ann, site.run(Expenses(), "ben"):
         await write(ann)
@@ -316,7 +309,9 @@ async def test_if_every_replay_differs_accepting_one_is_enough() -> None:
         assert await mismatch(ann) == await mismatch(ben)
         ben.admin.take_snapshot(accept_replay=True)
         assert await titles(ben) == ["Wrong"]
-        await eventually(lambda: ann.status().state.error is None)
+        await asyncio.sleep(100 * RECORDED)
+        await mismatch(ann)
+        ann.admin.take_snapshot(accept_replay=True)
     async with site.run(Validating()) as ann, site.run(Validating(), "ben") as ben:
         assert await titles(ann) == await titles(ben) == ["Wrong"]
 
@@ -333,7 +328,7 @@ async def test_a_draft_neither_checks_nor_records() -> None:
     class Draft(Validating):
         pass
 
-    releases_of(Draft).is_draft = True
+    releases_of(Draft).make_draft()
     site = Site()
     await site.write()
     async with site.run(Draft()) as ann:
@@ -380,7 +375,7 @@ async def written_without_cem() -> AsyncIterator[tuple[dict[str, Node[Any]], Sta
         yield nodes, start
 
 
-@pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ann", ""])
+@pytest.mark.parametrize("goes_back", ["ann ben cem", "cem ann ben", "ben ann"])
 async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
     goes_back: str,
 ) -> None:
@@ -390,106 +385,10 @@ async def test_a_member_that_was_absent_does_not_overrule_the_recorded_state(
         for name in nodes:
             await start(name, Validating)
         await asyncio.sleep(10 * RECORDED)
-        assert nodes["cem"].status().comparison.disputing_members == ("ann", "ben")
-        with pytest.raises(StateFailed, match="the log is needed to go back"):
-            nodes["cem"].admin.take_snapshot()
         for name in goes_back.split():
             await start(name, Expenses)
-            await asyncio.sleep(RECORDED)
-        if not goes_back:
-            nodes["cem"].admin.take_snapshot(accept_replay=True)
-        await asyncio.sleep(100 * RECORDED)
-        for node in nodes.values():
-            assert await titles(node) == (["Typo", "Hotel"] if goes_back else ["Wrong"])
-            assert node.status().log.compaction_error is None
-
-
-RESHAPED = ValidatingWithMoreCommands, ValidatingWithAWiderType, ValidatingWithAnotherField
-
-
-@pytest.mark.parametrize("crashes", [False, True])
-@pytest.mark.parametrize("edited", RESHAPED)
-async def test_a_member_that_was_absent_does_not_prevail_because_its_program_has_another_shape(
-    edited: type[Expenses], *, crashes: bool
-) -> None:
-    async with written_without_cem() as (nodes, start):
-        for program in edited, Expenses:
-            for name in "cem", "ann", "ben":
-                if crashes:
-                    nodes[name].halt(Stopped("killed"))
-                await start(name, program)
-                await asyncio.sleep(10 * RECORDED)
+            await asyncio.sleep(10 * RECORDED)
         await asyncio.sleep(100 * RECORDED)
         for node in nodes.values():
             assert await titles(node) == ["Typo", "Hotel"]
             assert node.status().log.compaction_error is None
-
-
-@pytest.mark.parametrize("edited", RESHAPED)
-async def test_a_write_during_a_rolling_restart_survives_an_edit_that_would_refuse_it(
-    edited: type[Expenses],
-) -> None:
-    async with written_without_cem() as (nodes, start):
-        await start("cem", Expenses)
-        await asyncio.sleep(10 * RECORDED)
-        await start("ann", edited)
-        await asyncio.sleep(10 * RECORDED)
-        await nodes["ben"].propose(Expenses.save("Taxi", 26))
-        await asyncio.sleep(10 * RECORDED)
-        for program, names in (edited, "ben cem"), (Expenses, "ann ben cem"):
-            for name in names.split():
-                await start(name, program)
-                await asyncio.sleep(10 * RECORDED)
-        for node in nodes.values():
-            assert await titles(node) == ["Typo", "Hotel", "Taxi"]
-
-
-@pytest.mark.parametrize("is_confirmed", [False, True])
-async def test_a_member_that_stops_keeps_its_log_until_its_state_is_confirmed(
-    *, is_confirmed: bool
-) -> None:
-    site = Site()
-    async with site.run(Expenses()) as ann:
-        await write(ann)
-        ann.halt(Stopped("killed before a comparison"))
-    site.log = (await site.stored()).entries
-    async with site.run(Expenses()) as ann:
-        assert await titles(ann) == ["Typo", "Hotel"]
-        await asyncio.sleep(RECORDED if is_confirmed else 0)
-    async with site.run(Validating()) as ann:
-        if is_confirmed:
-            assert await titles(ann) == ["Typo", "Hotel"]
-        else:
-            assert "The log is intact" in await mismatch(ann)
-
-
-async def test_the_version_is_not_raised_while_a_replay_differs() -> None:
-    site = Site()
-    await site.write()
-    async with site.run(ExtendedAndShouting()) as ann:
-        await mismatch(ann)
-        await asyncio.sleep(RECORDED)
-    async with site.run(Expenses()) as ann:
-        assert await titles(ann) == ["Typo", "Hotel"]
-
-
-async def test_members_that_tried_a_newer_program_do_not_overrule_the_last_old_one() -> None:
-    site = Site()
-    async with site.run(Expenses()) as ann, AsyncExitStack() as others:
-        for name in "ben", "cem":
-            async with site.run(Expenses(), name):
-                await asyncio.sleep(RECORDED)
-        await ann.propose(Expenses.save("First", 2026))
-        site.log = (await site.stored()).entries
-        for name in "ben", "cem":
-            async with site.run(Expenses(), name):
-                await asyncio.sleep(RECORDED)
-        for name in "ben", "cem":
-            await others.enter_async_context(site.run(ExtendedAndShouting(), name))
-        await ann.propose(Expenses.save("Hotel", 2026))
-        await asyncio.sleep(RECORDED)
-        ann.admin.take_snapshot()
-        await ann.__aexit__(None, None, None)
-        last = await others.enter_async_context(site.run(ExtendedAndShouting()))
-        await asyncio.sleep(10 * RECORDED)
-        assert await titles(last) == ["First", "Hotel"]

@@ -2,12 +2,12 @@
 
 from collections.abc import Callable
 from itertools import pairwise
-from typing import Any, ClassVar
 
 import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import alone
+from tests.unit.core.test_node_replay import disguise
 from wraft.core import Context, RaftError
 from wraft.core._driver.corruption import CorruptionCheck, judge
 from wraft.core._state_machine.state_machine import StateMachine
@@ -39,6 +39,7 @@ class Cluster:
         self.counts = self.simulated.counts
         self._names = iter(range(1, 10**6))
         for member in self.members.values():
+            disguise(program, member.program)
             member.program = program
         self.run(3)
         (self.leader,) = self.simulated.leaders
@@ -97,13 +98,6 @@ def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) 
         for name, digest in zip("abcdef", digests, strict=False)
     }
     assert judge(replies, set(voters), "a", is_complete=is_complete) == list(right)
-
-
-@pytest.mark.parametrize("evidence", [{"evidence": 6}, {"is_witness": True}])
-def test_evidence_outweighs_a_majority(evidence: dict[str, Any]) -> None:
-    newcomer = DigestReply(1, 1, b"edited", 0, warns=False, evidence=5)
-    replies = {"a": newcomer, "b": newcomer, "c": replace(newcomer, digest=b"right", **evidence)}
-    assert judge(replies, set("abc"), "a", is_complete=True) == ["c"]
 
 
 def test_an_idle_cluster_compares_once_and_writes_nothing_more() -> None:
@@ -259,20 +253,6 @@ def test_a_state_that_always_differs_is_repaired_ever_more_rarely() -> None:
     assert 2 <= cluster.counts["repaired"] <= 2 * 8
     assert all(cluster.check(name).mismatch for name in cluster.members)
     assert cluster.read(cluster.leader) is None
-
-
-def test_fields_that_the_cluster_does_not_use_yet_are_not_compared() -> None:
-    class Newer(StainedLedger):
-        state_version: ClassVar[int] = 1
-
-    cluster = Cluster()
-    for stain, name in enumerate(cluster.followers):
-        cluster.members[name].program = Newer
-        cluster.simulated.crash(name)
-        cluster.simulated.start(name)
-        cluster.ledger(name).stain = stain
-    cluster.run(5)
-    assert not cluster.counts["states differed"]
 
 
 def test_a_snapshot_of_its_own_is_compared_only_if_the_state_says_how() -> None:

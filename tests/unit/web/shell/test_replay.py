@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from tests.unit.core.test_node_replay import disguise
 from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
 from wraft.core import Context
 from wraft.web._shell.ui.document import Document
@@ -20,6 +21,7 @@ def edit(monkeypatch: pytest.MonkeyPatch) -> Any:
             self.total += 2 * command.amount
             return self.total
 
+    disguise(Edited, Counter)
     return lambda: monkeypatch.setattr("tests.unit.web.shell.browser.Counter", Edited)
 
 
@@ -43,17 +45,6 @@ async def test_it_warns_until_the_user_accepts_the_data(devices: Devices, edit: 
     assert await device.app.member.propose(Add(0)) == 14
 
 
-async def test_it_takes_the_data_of_a_healthy_device(devices: Devices, edit: Any) -> None:
-    await devices.add(bootstrap=True)
-    device = await devices.add()
-    await device.app.member.propose(Add(7))
-    edit()
-    await devices.reload(device)
-    await explains(device)
-    await device.shows("saving", "Devices had different data.")
-    assert device.app.member.state.total == 7
-
-
 @pytest.mark.parametrize("fault", [None, "edited", "stuck"])
 async def test_it_asks_before_it_saves_a_file_that_may_be_wrong(
     devices: Devices, edit: Any, monkeypatch: pytest.MonkeyPatch, fault: str | None
@@ -64,6 +55,7 @@ async def test_it_asks_before_it_saves_a_file_that_may_be_wrong(
         def apply(self, command: Add, context: Context) -> int:
             raise MemoryError
 
+    disguise(Stuck, Counter)
     files: list[str] = []
     monkeypatch.setattr(Document, "download", staticmethod(files.append))
     device = await devices.add(bootstrap=True)

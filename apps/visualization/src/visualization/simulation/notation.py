@@ -14,7 +14,6 @@ from wraft.core._wire.messages import (
     FAILED,
     NOT_LEADER,
     OVERLOADED,
-    TOO_NEW,
     UNKNOWN,
     Answer,
     AppendEntries,
@@ -27,7 +26,6 @@ _STATUS: Final = {
     NOT_LEADER: "not the leader",
     OVERLOADED: "overloaded",
     UNKNOWN: "outcome unknown",
-    TOO_NEW: "too new",
 }
 
 _MAX_BYTES: Final = 60

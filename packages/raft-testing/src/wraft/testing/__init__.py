@@ -2,7 +2,6 @@
 
 - ``Replica``: applies commands to your ``State`` without a cluster.
 - ``check_state``: finds nondeterminism that would make replicas of your ``State`` diverge.
-- ``check_update``: tests a rolling update from one version of your ``State`` to the next.
 - ``conformance``: test suites for your own ``Storage``, ``Transport`` and ``State``.
 - ``simulate``: runs one random history of a simulated cluster with faults, and checks the
   invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
@@ -15,7 +14,7 @@ from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._replica import Replica
 from wraft.testing._simulation.profiles import PROFILES, Profile, profile_of
 from wraft.testing._simulation.world import SimulationFailed, simulate
-from wraft.testing.conformance._state import check_state, check_update
+from wraft.testing.conformance._state import check_state
 
 __all__ = [
     "PROFILES",
@@ -24,7 +23,6 @@ __all__ = [
     "Replica",
     "SimulationFailed",
     "check_state",
-    "check_update",
     "profile_of",
     "simulate",
 ]

@@ -36,7 +36,6 @@ class Replica(Generic[S_co]):
 
     :param now: the initial time, in seconds since 1970. Only ``advance`` changes it
     :param seed: seeds ``Context.random``
-    :param version: the version of the state; defaults to the latest that it supports
     :param check_seconds: the CPU time to spend on determinism checks before checking only some
         commands (``wraft.core.StateChecks``), or None to disable the checks
     :raises InvalidState: a member could not use this state
@@ -48,7 +47,6 @@ class Replica(Generic[S_co]):
         *,
         now: float = 1_800_000_000.0,
         seed: int = 0,
-        version: int | None = None,
         check_seconds: float | None = 0.5,
     ) -> None:
         self.state = state
@@ -64,7 +62,6 @@ class Replica(Generic[S_co]):
         """The state machine that wraps the state, as in a member."""
         if not isinstance(state, SnapshotState):
             copy_into(state, state)  # A default may be a global.
-        self.machine.use_version(self.machine.supported_version if version is None else version)
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
         self._errors: list[Exception] = []
@@ -107,8 +104,6 @@ class Replica(Generic[S_co]):
         machine, sender = self.machine, OWNER + sender if is_owner else sender
         data = machine.encode_command(command)
         require_proposable(data, sender)
-        if (needed := machine.version_needed_by(command)) > machine.version:
-            raise TypeError(f"{command!r} needs version {needed}, not {machine.version}")
         number, self._next = self._next, self._next + 1
         batch = SessionCommands("replica", number, number, (data,), sender=sender)
         _, _, (outcome,) = machine.apply(encode_session_commands(batch))

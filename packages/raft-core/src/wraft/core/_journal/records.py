@@ -16,7 +16,6 @@ from wraft.core._types import (
     CONFIGURATION,
     MAX_COUNT,
     Entry,
-    Index,
     NodeId,
     Release,
     Term,
@@ -49,14 +48,11 @@ def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
 def bootstrap_record(
     node_id: NodeId,
     cluster: str,
-    state_version: int = 0,
     app: str = "",
     release: Release | None = None,
 ) -> bytes:
     """Encode the second record of a member that bootstraps ``cluster`` as its only voter."""
-    configuration = Configuration(
-        (node_id,), cluster=cluster, state_version=state_version, app=app, release=release
-    )
+    configuration = Configuration((node_id,), cluster=cluster, app=app, release=release)
     data = encode_configuration(configuration)
     entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
     incarnation = Incarnation(configuration_index=1)
@@ -85,9 +81,7 @@ def synced_record(
     return encode_record(Step(sequence, term, voted_for, 0, (), incarnation=incarnation))
 
 
-def checkpoint_record(
-    sequence: int, node_id: NodeId, checkpoint: Checkpoint, evidence: Index = 0
-) -> bytes:
+def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) -> bytes:
     """Encode a checkpoint. ``sequence`` is one more than that of the last record it replaces."""
     return encode_record(
         CheckpointRecord(
@@ -101,7 +95,6 @@ def checkpoint_record(
             tuple(checkpoint.entries),
             checkpoint.commit_index,
             checkpoint.incarnation,
-            evidence,
         )
     )
 
@@ -176,7 +169,7 @@ def _apply_checkpoint(restored: Restored, data: bytes) -> Log:
     restored.sequence = record.sequence
     restored.term = record.term
     restored.voted_for = record.voted_for
-    restored.snapshot, restored.evidence = snapshot, record.evidence
+    restored.snapshot = snapshot
     restored.base_index = record.base_index
     restored.base_term = record.base_term
     restored.commit_index = record.commit_index
@@ -233,8 +226,6 @@ def _apply_digest(restored: Restored, log: Log, record: DigestRecord) -> None:
         restored.digest = record
         # The entry was applied, so the first step replays it, before anybody can read the state.
         restored.commit_index = max(restored.commit_index, record.index)
-    else:
-        restored.evidence = max(restored.evidence, record.evidence)
 
 
 def _apply_loss(restored: Restored, journal: Journal) -> None:

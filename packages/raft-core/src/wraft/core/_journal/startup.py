@@ -44,7 +44,6 @@ async def open_journal(
     *,
     bootstrap: bool,
     cluster: str,
-    state_version: int = 0,
     app: str = "",
     release: Release | None = None,
 ) -> Restored:
@@ -52,7 +51,6 @@ async def open_journal(
 
     :param bootstrap: start a new cluster, if the journal is new
     :param cluster: a random id for that cluster
-    :param state_version: the cluster's initial version of the state
     :param app: the name of this member's app
     :param release: the cluster's initial release of the app
     :raises WrongApp: the journal belongs to another app
@@ -72,7 +70,7 @@ async def open_journal(
         return restored
     records = [first_record(node_id, bootstraps=bootstrap or restored.bootstraps)]
     if bootstrap or restored.bootstraps:
-        records.append(bootstrap_record(node_id, cluster, state_version, app, release))
+        records.append(bootstrap_record(node_id, cluster, app, release))
     return await _write_first_records(storage, restored, records)
 
 
@@ -108,7 +106,6 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
         first = Configuration(
             (node_id,),
             cluster=token_hex(8),
-            state_version=machine.supported_version,
             app=machine.app,
             release=machine.release,
             metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),

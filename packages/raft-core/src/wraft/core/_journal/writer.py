@@ -38,8 +38,6 @@ class JournalWriter:
     def __init__(self, config: Config, restored: Restored, storage: LoadedStorage) -> None:
         limited = storage if isinstance(storage, BoundedStorage) else None
         self.compaction = Compaction(config, restored, limited)
-        self.evidence = {self.compaction.snapshot_index: restored.evidence}
-        """``CheckpointRecord.evidence`` of the member's own latest snapshot, by its index."""
         self._node_id = restored.node_id
         self._sequence = restored.sequence
         self._storage = storage
@@ -60,11 +58,11 @@ class JournalWriter:
         record = synced_record(self._sequence, term, voted_for, new)
         self._storage.append(record, lambda _: None, sync=True)
 
-    def write_digest(self, index: Index, digest: Digest, evidence: Index, done: Done) -> None:
+    def write_digest(self, index: Index, digest: Digest, done: Done) -> None:
         """Store the digest of the state after entry ``index``."""
         self._sequence += 1
         parts, failed_count = digest.recorded_parts(), digest.failed_count
-        record = encode_record(DigestRecord(self._sequence, index, parts, failed_count, evidence))
+        record = encode_record(DigestRecord(self._sequence, index, parts, failed_count))
         self.compaction.on_record(len(record))
         self._storage.append(record, done, sync=False)
 
@@ -73,8 +71,7 @@ class JournalWriter:
             # A storage may keep synced records in a safer place than checkpoints.
             self.write_incarnation(checkpoint.term, checkpoint.voted_for, checkpoint.incarnation)
         self._sequence += 1
-        evidence = self.evidence.get(checkpoint.snapshot.index, 0)
-        record = checkpoint_record(self._sequence, self._node_id, checkpoint, evidence)
+        record = checkpoint_record(self._sequence, self._node_id, checkpoint)
         self.compaction.on_checkpoint(len(record), checkpoint.snapshot.index)
         self._storage.checkpoint(record, done)
 

@@ -66,8 +66,7 @@ class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
     """Replaces all records before it.
 
     ``snapshot`` is an encoded ``_consensus.log.Snapshot``. ``entries`` follow ``base_index``, of
-    ``base_term``; some of them may be part of the snapshot. ``evidence`` is the last entry up to
-    which the snapshot's state is confirmed (``_driver.corruption``).
+    ``base_term``; some of them may be part of the snapshot.
     """
 
     sequence: int
@@ -80,7 +79,6 @@ class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
     entries: tuple[Entry, ...]
     commit_index: Index
     incarnation: Incarnation | None = None
-    evidence: Index = 0
 
 
 class DigestRecord(Struct, frozen=True, array_like=True, tag=3):
@@ -90,7 +88,6 @@ class DigestRecord(Struct, frozen=True, array_like=True, tag=3):
     index: Index
     parts: dict[int, bytes]
     failed_count: int
-    evidence: Index = 0
 
 
 Record: TypeAlias = Identity | Step | CheckpointRecord | DigestRecord

@@ -23,7 +23,7 @@ from wraft.core._consensus.effects import (
 from wraft.core._consensus.raft import Raft
 from wraft.core._journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core._keeper import KeeperReply
-from wraft.core._state_machine.introspection import supported_version
+from wraft.core._state_machine.releases import releases_of
 from wraft.core._types import CONFIGURATION, KEEPER_PREFIX, Entry, generation_of
 from wraft.core._wire.codec import decode_any_message
 from wraft.core._wire.messages import (
@@ -40,10 +40,8 @@ from wraft.testing._invariants.base import Durable, InvariantViolated, MemberVie
 from wraft.testing._invariants.clients import ClientHistory
 from wraft.testing._simulation.keeper import SimulatedKeeper
 from wraft.testing._simulation.ledgers import (
-    PROGRAMS,
     Append,
     ContextLedger,
-    OriginalLedger,
     StainedLedger,
     TimedLedger,
     TimerInvariant,
@@ -52,6 +50,7 @@ from wraft.testing._simulation.losses import CloneDetection, IntactQuorum
 from wraft.testing._simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing._simulation.network import Network
 from wraft.testing._simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, THRIFTY_DELAY, Profile
+from wraft.testing._simulation.programs import FirstProgram, check_payments, save_releases
 from wraft.testing._simulation.schedule import RandomEvents, Schedule, random_delay
 from wraft.testing._simulation.storage import SimulatedStorage
 
@@ -99,8 +98,7 @@ class SimulatedCluster:
         self._durable: dict[NodeId, Durable] = {}
         self._timers: dict[NodeId, MemberTimer] = {}
         self.invariants = Invariants(self._running, self._durable)
-        may_differ = profile.corrupt_every or profile.edit_every
-        self.invariants.state_machine_safety.compares_snapshots = not may_differ
+        self.invariants.state_machine_safety.compares_snapshots = not profile.corrupt_every
         self.intact_quorum = IntactQuorum(self.members, self.retired, self.keepers)
         self.clone_detection = CloneDetection(self.members, self.record)
         self.timer_invariant = TimerInvariant()
@@ -137,8 +135,8 @@ class SimulatedCluster:
 
     def _bootstrap(self, voters: Sequence[NodeId], keepers: Sequence[NodeId]) -> None:
         """Store the initial configuration. Keepers, if any, vote instead of ``voters``."""
-        version = supported_version(self.members[voters[0]].program())
-        empty = Configuration(cluster=_CLUSTER, state_version=version)
+        release = releases_of(self.members[voters[0]].program).own
+        empty = Configuration(cluster=_CLUSTER, release=release)
         configuration = empty.with_members(keepers or voters, voters)
         data = encode_configuration(configuration)
         entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
@@ -146,7 +144,7 @@ class SimulatedCluster:
         is_alone = len(configuration.members) == 1
         for name in voters:
             self.members[name].storage.store(
-                bootstrap_record(name, _CLUSTER, version) if is_alone else record
+                bootstrap_record(name, _CLUSTER, release=release) if is_alone else record
             )
         request = AppendEntries(BOOTSTRAP_TERM, 0, 0, 0, (entry,))
         for name in keepers:
@@ -214,14 +212,13 @@ class SimulatedCluster:
             rng=rng,
         )
         member.counts_starts = bool(profile.clone_every)
-        if profile.update_every:
-            member.program = PROGRAMS[0]
+        if profile.changes_programs:
+            save_releases()
+            member.program = FirstProgram
         elif profile.state_timers:
             member.program = TimedLedger
         elif profile.corrupt_every:
             member.program = StainedLedger
-        elif profile.edit_every:
-            member.program = OriginalLedger
         elif profile.state_context:
             member.program = ContextLedger
         if self._few_sessions:
@@ -450,9 +447,9 @@ class SimulatedCluster:
                 self.violation = self.violation or violation
 
     def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
-        if self.profile.update_every:
+        if self.profile.changes_programs:
             self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
-            if raft.role is Role.LEADER and not raft.versions.can_apply:
+            if raft.role is Role.LEADER and not raft.code.can_apply:
                 self.counts["steps of outdated leaders"] += 1
         if output.role is Role.LEADER:
             self.counts["leaders"] += 1
@@ -474,6 +471,9 @@ class SimulatedCluster:
 
     def applied(self, name: NodeId, command: Append, position: int) -> None:
         self.check(self.history_of(name).applied, name, command.name, position)
+        if isinstance(ledger := self.members[name].ledger, FirstProgram):
+            self.counts[f"applied by release {ledger.number}"] += 1
+            self.check(check_payments, name, ledger)
         if command.name < 0:
             self.counts["state timers"] += 1
         if self.profile.state_timers:

@@ -1,14 +1,14 @@
 """The States of simulated members. They list every applied command, which exposes any error.
 
-``Ledger`` is the basic one, ``TimedLedger`` adds lease-style timers, ``ContextLedger`` uses its
-context, and ``PROGRAMS`` are for rolling updates.
+``Ledger`` is the basic one, ``TimedLedger`` adds lease-style timers, and ``ContextLedger`` uses
+its context. ``programs`` has those for updates.
 """
 
 from typing import ClassVar, Final
 
-from msgspec import Struct, msgpack
+from msgspec import Struct
 
-from wraft.core import Context, MsgpackDecoder
+from wraft.core import Context
 from wraft.core.errors import Refused
 from wraft.testing._invariants.base import InvariantViolated
 
@@ -44,23 +44,6 @@ class StainedLedger(Ledger):
         return super().apply(command, context)
 
 
-class OriginalLedger(Ledger):
-    """A ledger that also stores a value for each command: its name."""
-
-    sign: ClassVar[int] = 1
-    values: list[int] = []
-
-    def apply(self, command: Append, context: Context) -> int:
-        self.values.append(self.sign * command.name)
-        return super().apply(command, context)
-
-
-class EditedLedger(OriginalLedger):
-    """The same program after a careless edit, which also changes the effect of old commands."""
-
-    sign: ClassVar[int] = -1
-
-
 def duration_of(name: int) -> float:
     """Return the duration of this command's timer in seconds, or 0 if it has none."""
     return 0.0 if name % 3 else 0.2 + name % 5 * 0.3
@@ -79,7 +62,7 @@ class TimedLedger(Ledger):
                 self.running.remove(-name)
         elif duration_of(name):
             self.running.append(name)
-            context.call_later(duration_of(name), Append, -name)
+            context.call_later(duration_of(name), self.command, -name)
         return super().apply(command, context)
 
 
@@ -144,101 +127,3 @@ class ContextLedger(Ledger):
             self.broken.append(f"{name} is applied, but the timer that is due is {expected}")
         if (name < 0) != (context.sender == "") or context.sender.startswith("client:"):
             self.broken.append(f"{name} has the sender {context.sender!r}")
-
-
-class First(Append, frozen=True, tag="first"):
-    """All programs know this command."""
-
-    state_version: ClassVar[int] = 1
-
-
-class Second(Append, frozen=True, tag="second"):
-    """The second program introduces this command."""
-
-    state_version: ClassVar[int] = 2
-
-
-class Third(Append, frozen=True, tag="third"):
-    """The third program introduces this command."""
-
-    state_version: ClassVar[int] = 3
-
-
-_COMMANDS: Final = (First, Second, Third)
-
-_decode_lists: Final = MsgpackDecoder(tuple[list[int], list[int]]).decode
-
-_CORRECTED: Final = 3
-"""The first version whose programs can apply deep commands (see ``is_deep``)."""
-
-
-def is_deep(name: int) -> bool:
-    """Whether the command with this name needs more stack than older programs have."""
-    return name % 15 == 14
-
-
-class VersionedLedger(Ledger):
-    """A ledger that also records the state version in force at each command.
-
-    Its behaviour thus depends on the version, so all members must switch at the same command.
-    """
-
-    versions: list[int] = []
-
-    rollback: ClassVar[bool] = True
-    state_version: ClassVar[int]
-
-    def command(self, name: int) -> Append:
-        """Return one of the commands that this program knows."""
-        return First(name) if is_deep(name) else _COMMANDS[name % self.state_version](name)
-
-    def snapshot(self) -> bytes:
-        """Return the same bytes in every program, unlike the default, versioned snapshot."""
-        return msgpack.encode((self.names, self.versions))
-
-    def compared(self) -> object:
-        return self.names, self.versions
-
-    def restore(self, data: bytes) -> None:
-        self.names, self.versions = _decode_lists(data)
-
-    def append(self, command: First | Second | Third, context: Context) -> int:
-        version = context.version
-        if version < command.state_version:
-            raise AssertionError(f"{command} is applied in version {version}")
-        # A program cannot know what a later version changes.
-        self.versions.append(min(version, self.state_version))
-        if is_deep(command.name) and self.state_version < _CORRECTED:
-            raise RecursionError("with the state changed in part")
-        return super().apply(command, context)
-
-
-class FirstProgram(VersionedLedger):
-    """The oldest program."""
-
-    state_version: ClassVar[int] = 1
-
-    def apply(self, command: First, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context)
-
-
-class SecondProgram(VersionedLedger):
-    """The next program."""
-
-    state_version: ClassVar[int] = 2
-
-    def apply(self, command: First | Second, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context)
-
-
-class ThirdProgram(VersionedLedger):
-    """The newest program."""
-
-    state_version: ClassVar[int] = 3
-
-    def apply(self, command: First | Second | Third, context: Context) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, context)
-
-
-PROGRAMS: Final = (FirstProgram, SecondProgram, ThirdProgram)
-"""From the oldest to the newest."""

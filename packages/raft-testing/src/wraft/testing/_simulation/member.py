@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf, nan
 from random import Random
-from typing import Any, Final, Protocol
+from typing import Any, Final, Protocol, cast
 
 from msgspec.structs import replace
 
@@ -142,7 +142,6 @@ class SimulatedMember:
         self.driver: PausableDriver | None = None
         self.program: type[Ledger] = Ledger
         """The State class to use at the next start."""
-        self.ledger = Ledger()
         self.max_clients = MAX_CLIENTS
         """How many client sessions it stores: the same for all members of a cluster."""
         self.counts_starts = False
@@ -160,7 +159,17 @@ class SimulatedMember:
         self._rng = rng
         self._completed: list[Callable[[], None]] = []
         """Callbacks of the writes that completed while the member was paused."""
-        self._machine = StateMachine(self.ledger)
+        self._machine = StateMachine(Ledger())
+
+    @property
+    def ledger(self) -> Ledger:
+        """The state of the release that applies the commands."""
+        return cast("Ledger", self._machine.program.state)
+
+    @property
+    def own_ledger(self) -> Ledger:
+        """The state of the program that it was started with, which may be a newer release."""
+        return cast("Ledger", self._machine.state)
 
     @property
     def raft(self) -> Raft | None:
@@ -208,16 +217,9 @@ class SimulatedMember:
             offline = OfflineStorage(storage.load, storage.store, storage.drop_last)
             count_start(offline, restored, f"{self._rng.getrandbits(64):016x}")
         self.incarnation += 1
-        self.ledger = self.program()
-        self._machine = StateMachine(self.ledger, max_clients=self.max_clients)
+        self._machine = StateMachine(self.program(), max_clients=self.max_clients)
         self._machine.on_applied = partial(self._environment.applied, self.node_id)
-        raft = ObservedRaft(
-            self.config,
-            restored,
-            rng=self._rng,
-            now=self.clock.now(),
-            state_version=self._machine.supported_version,
-        )
+        raft = ObservedRaft(self.config, restored, rng=self._rng, now=self.clock.now())
         raft.environment = self._environment
         self.queue = self._new_queue()
         wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
@@ -271,7 +273,11 @@ class SimulatedMember:
     def _new_proposals(self) -> ObservedProposals:
         client = f"{self.node_id}.{self.incarnation}"
         proposals = ObservedProposals(
-            self.config, client, first=self._rng.getrandbits(47), sender=self.node_id
+            self.config,
+            client,
+            first=self._rng.getrandbits(47),
+            sender=self.node_id,
+            converter=self._machine.own.converter,
         )
         proposals.environment = self._environment
         return proposals
@@ -321,11 +327,10 @@ class SimulatedMember:
     def submit(self, name: int, done: Callable[[Outcome | RaftError], None]) -> None:
         """Propose to append ``name`` to the ledger. The member must be running."""
         assert self.driver is not None
-        command = self.ledger.command(name)
+        command = self.own_ledger.command(name)
         data = self._machine.encode_command(command)
-        version = self._machine.version_needed_by(command)
         try:
-            self.driver.submit(data, self.config.propose_timeout, done, version)
+            self.driver.submit(data, self.config.propose_timeout, done)
         except StateFailed as error:
             done(error)
 
@@ -333,7 +338,7 @@ class SimulatedMember:
         """Append ``name`` to the ledger through the queue. The member must be running."""
         assert self.driver is not None
         assert self.queue is not None
-        self.queue.add(self.ledger.command(name), partial(self.on_queue_result, name))
+        self.queue.add(self.own_ledger.command(name), partial(self.on_queue_result, name))
         self.driver.propose_queued()
 
     def read(self, done: Callable[[RaftError | None], None]) -> None:

@@ -121,11 +121,10 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A member restarts with a newer program, or by mistake with an older one."""
 
     corrupt_every: float = 0.0
-    """A member's state is corrupted. Use it with a ``Config.compare_interval``. If this and
-    ``edit_every`` are 0, no member may ever be reported as corrupt."""
+    """A member's state is corrupted. Use it with a ``Config.compare_interval``. If this is 0,
+    no member may ever be reported as corrupt."""
     edit_every: float = 0.0
-    """The members restart with an edited program that applies old commands differently, or with
-    the original one again. Use it with a ``Config.compare_interval``."""
+    """Some or all members restart with an unreleased edit, a new release, or an earlier one."""
 
     # Clocks and timers
     state_timers: bool = False
@@ -219,6 +218,11 @@ class Profile(Struct, frozen=True, kw_only=True):
             check_number(name, value, may_be_zero=True)
             if value > 1 and not name.endswith(_TIMES):
                 raise InvalidConfig(f"{name} is {value!r}, but must be a probability, at most 1")
+
+    @property
+    def changes_programs(self) -> bool:
+        """Whether members restart with other code."""
+        return bool(self.update_every or self.edit_every)
 
     @property
     def has_keepers(self) -> bool:
@@ -724,7 +728,8 @@ _EDITS: Final = replace(
     established=1.0,
     kept=0.0,
     corrupt_every=0.0,
-    edit_every=1.5,
+    edit_every=0.8,
+    enqueue_every=0.7,
     down_time=0.6,
     transfer_every=0.0,
     change_members_every=0.0,

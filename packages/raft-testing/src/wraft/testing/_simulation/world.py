@@ -12,25 +12,22 @@ from wraft.testing._simulation.actors.clients import QueueWriters, Readers, Writ
 from wraft.testing._simulation.actors.data_loss import (
     Clones,
     Corruptions,
-    Edits,
     LostMajorities,
     LostStorages,
 )
 from wraft.testing._simulation.actors.faults import MemberFaults, Partitions, StorageFaults
 from wraft.testing._simulation.actors.keepers import Keepers
-from wraft.testing._simulation.actors.operators import Operators, Updates
+from wraft.testing._simulation.actors.operators import Edits, Operators, Updates
 from wraft.testing._simulation.cluster import SimulatedCluster
-from wraft.testing._simulation.ledgers import ContextLedger, TimedLedger, VersionedLedger
+from wraft.testing._simulation.ledgers import ContextLedger, TimedLedger
 from wraft.testing._simulation.profiles import Profile, profile_of
+from wraft.testing._simulation.programs import FirstProgram, check_payments
 
 _MAX_STEPS = 5000
 """The number of steps within which a fault-free cluster must reach a goal."""
 
 _MAX_SECONDS = 60.0
 """The same limit in virtual seconds."""
-
-_DOUBT_TIMEOUT = 6.0
-"""Seconds that an operator waits for a repair: longer than the backoff between comparisons."""
 
 
 class ClusterStuck(Exception):
@@ -90,11 +87,12 @@ class SimulatedWorld:
             self.cluster.run_next()
         self._heal()
         try:
-            if self.cluster.profile.update_every:
+            if self.cluster.profile.changes_programs:
                 self._require_service()
                 self.updates.finish()
                 self.readers.stop()  # Members that stopped do not answer.
                 self._start_all()
+                self._run_until(self.updates.have_switched, "the newest release is active")
             if self.cluster.profile.has_keepers:
                 self._require_service_alone()
             self._require_progress()
@@ -148,7 +146,7 @@ class SimulatedWorld:
             cluster.crash(other)
         cluster.start(name)
         cluster.record("one member alone", name)
-        self._resolve_doubts()
+        self.corruptions.accept_replays()
         self.writers.call(name)
         self._run_until(lambda: not self.writers.open, f"a write at {name} alone is acknowledged")
         self._start_all()
@@ -158,28 +156,17 @@ class SimulatedWorld:
         converged = partial(has_converged, self.cluster)
         self._run_until(converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
-        self._resolve_doubts()
+        self.corruptions.accept_replays()
         self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
-        if self.cluster.profile.corrupt_every or self.cluster.profile.edit_every:
+        if self.cluster.profile.corrupt_every:
             self._require_repairs()
         self.readers.call_everywhere()
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
-        if self.cluster.profile.state_timers or self.cluster.profile.state_context:
-            self._run_until(self._have_timers_ended, "all timers of the state have ended")
+        self._run_until(self._have_timers_ended, "all timers of the state have ended")
         self._run_until(converged, "all members have applied the last writes")
         check_states(self.cluster)
         self.queue_writers.check()
-        self.edits.check()
-
-    def _resolve_doubts(self) -> None:
-        """Wait for repairs, and accept one member's replay each time that doubts persist."""
-        cluster, in_doubt = self.cluster, self.corruptions.in_doubt
-        for _ in list(cluster.members):
-            end = cluster.now + _DOUBT_TIMEOUT
-            while in_doubt() and cluster.schedule.next_time < end:
-                cluster.run_next()
-            self.corruptions.accept_replay()
 
     def _require_repairs(self) -> None:
         """Wait for the comparison that the last writes triggered, allowing for repair backoff."""
@@ -266,16 +253,16 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     )
 
 
-def _check_versions(cluster: SimulatedCluster) -> None:
-    """Check that each command had the same version of the state everywhere."""
-    versions = [
-        member.ledger.versions
-        for member in cluster.members.values()
-        if isinstance(member.ledger, VersionedLedger)
-    ]
+def _check_releases(cluster: SimulatedCluster) -> None:
+    """Check that the same release applied each command everywhere, and that its effect remains."""
+    versions = []
+    for name, member in cluster.members.items():
+        if isinstance(member.ledger, FirstProgram):
+            check_payments(name, member.ledger)
+            versions.append(member.ledger.applied_by)
     longest = max(versions, key=len, default=[])
     if any(each != longest[: len(each)] for each in versions):
-        raise InvariantViolated("state machine safety", f"other versions of the state: {versions}")
+        raise InvariantViolated("state machine safety", f"applied by other releases: {versions}")
 
 
 def _check_contexts(cluster: SimulatedCluster) -> None:
@@ -312,7 +299,7 @@ def check_states(cluster: SimulatedCluster) -> None:
 
 def _check_histories(cluster: SimulatedCluster) -> None:
     """Check what must hold even if the members have not converged."""
-    _check_versions(cluster)
+    _check_releases(cluster)
     _check_contexts(cluster)
     for history in cluster.histories:
         history.end()

@@ -1,31 +1,25 @@
 """Conformance tests for ``State``."""
 
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import cached_property
 from math import inf
 from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from wraft.core import Call, Context, Refused
-from wraft.core._state_machine.commands import Query, as_query
+from wraft.core import Call, Context
 from wraft.core._state_machine.digest import digest_of
 from wraft.core._state_machine.introspection import (
     apply_function,
-    supported_version,
     types_of_apply,
 )
-from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.values import difference
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
     OutcomeUnknown,
-    RaftError,
-    StateFailed,
-    UnsupportedVersion,
 )
 from wraft.core.interfaces import State
 from wraft.testing._replica import Replica
@@ -33,10 +27,6 @@ from wraft.testing._replica import Replica
 Outcome: TypeAlias = tuple[str, Any]
 """Whether ``apply`` returned or raised, and what."""
 
-_UPDATE_ADVICE = (
-    "Keep the old behaviour while context.version is old, and change values in on_upgrade, because "
-    "each member runs migrate at another entry"
-)
 _TIMERS_AT_THE_END: Final = 20
 """A limit, because a timer can keep setting itself forever."""
 
@@ -247,8 +237,8 @@ class StateConformance:
 
     def _apply(self, state: State, command: Any, number: int) -> Outcome:
         """Apply a command. An exception is a result too, and must be the same on every member."""
-        now, version = 1_800_000_000.0 + number, supported_version(state)
-        context = Context(self.sender(number), now, version, number, 1 + number * 1000)
+        now = 1_800_000_000.0 + number
+        context = Context(self.sender(number), now, number, 1 + number * 1000)
         try:
             return "returned", apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
@@ -273,71 +263,3 @@ def check_state(make: Callable[[], Any], *commands: Any) -> None:
     for name in vars(StateConformance):
         if name.startswith("test_"):
             getattr(Suite(), name)()
-
-
-def check_update(old: Callable[[], Any], new: Callable[[], Any], *calls: Any) -> None:
-    """Test a rolling update: ``check_update(old.Shop, Shop, old.Shop.sell("Tea"))``.
-
-    It applies the commands twice over, and updates a member before each of them. Until the switch,
-    all must return what the old program returns, and afterwards they must have the same state.
-
-    :param calls: commands of the old State, which should fill each of its fields, and its queries
-    :raises AssertionError: the update would make members differ
-    """
-    before = StateMachine(old())
-    before.use_version(before.supported_version)
-    before.timeline.cluster = "test"
-    queries = [as_query(one) for one in calls if isinstance(as_query(one), Query)]
-    commands = [one for one in calls if not isinstance(as_query(one), Query)]
-    members: list[StateMachine] = []
-    for number, command in enumerate([*commands, *commands, None], 1):
-        members.append(StateMachine(new()))
-        with _explained():
-            members[-1].restore(before.snapshot(), before.version)
-            if command is None:
-                break
-            batch = SessionCommands(
-                "test", number, number, (before.encode_command(command),), 0, "me"
-            )
-            entry = encode_session_commands(batch), 1_800_000_000.0 + number
-            expected = _describe(before, before.apply(*entry)[2][0], command)
-            for updated, member in enumerate(members):
-                actual = _describe(before, member.apply(*entry)[2][0], command)
-                assert not difference(expected, actual, ""), (
-                    f"{command!r} gives {expected!r}, but {actual!r} on a member that was updated "
-                    f"after {updated} commands. {_UPDATE_ADVICE}"
-                )
-            for query in queries:
-                expected, actual = _answer(before, query), _answer(members[0], query)
-                assert actual == expected, (
-                    f"{query!r} gives {expected!r}, but {actual!r} on an updated member. Queries "
-                    "also run before on_upgrade: let it set a field that they can check"
-                )
-    for member in members:
-        with _explained():
-            member.upgrade_to(member.supported_version)
-        found = difference(members[0].state, member.state, type(member.state).__name__)
-        assert not found, f"{found} on a member that was updated later. {_UPDATE_ADVICE}"
-
-
-@contextmanager
-def _explained() -> Iterator[None]:
-    try:
-        yield
-    except (UnsupportedVersion, StateFailed) as error:
-        raise AssertionError(str(error)) from error
-
-
-def _answer(machine: StateMachine, query: Query[Any, Any]) -> object:
-    """Return the result as plain data, because each program has its own classes."""
-    try:
-        return msgspec.to_builtins(query(machine.state))
-    except Refused as error:
-        return f"Refused: {error}"
-
-
-def _describe(machine: StateMachine, outcome: Any, command: object) -> object:
-    try:
-        return machine.decode_result(outcome, command)
-    except RaftError as error:
-        return f"{type(error).__name__}: {error}"

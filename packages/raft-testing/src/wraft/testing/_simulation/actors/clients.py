@@ -8,14 +8,15 @@ from random import Random
 from typing import Any
 
 from wraft.core import NodeId
+from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import ClusterVersionTooLow, NoLeader, OutcomeUnknown, Overloaded, RaftError
+from wraft.core.errors import NoLeader, OutcomeUnknown, Overloaded, RaftError
 from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._invariants.clients import ClientHistory
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.cluster import SimulatedCluster
-from wraft.testing._simulation.ledgers import is_deep
+from wraft.testing._simulation.programs import is_deep
 from wraft.testing._simulation.schedule import random_delay
 
 _RETRY = 0.1
@@ -83,8 +84,8 @@ class Writers(_Callers):
 
     def new_name(self) -> int:
         self._last_name += 1
-        updates = self._profile.update_every
-        if updates and is_deep(self._last_name) and not self._active:
+        may_block = self._profile.update_every and self._active
+        if self._profile.changes_programs and is_deep(self._last_name) and not may_block:
             self._last_name += 1
         return self._last_name
 
@@ -120,9 +121,6 @@ class Writers(_Callers):
         elif isinstance(reply, NoLeader | Overloaded):
             cluster.record("denied", name)
             cluster.check(cluster.history_of(member_name).denied, name)
-        elif isinstance(reply, ClusterVersionTooLow):
-            # A copy of the command may still be in flight, and be applied later.
-            cluster.record("too new", name)
         else:
             cluster.record("unknown", name)
 
@@ -229,6 +227,8 @@ class QueueWriters(Actor):
         super().__init__(cluster)
         self._new_name = new_name
         self._added: dict[NodeId, list[int]] = {name: [] for name in cluster.members}
+        self._releases: dict[int, int] = {}
+        """The release number of the program that added each command."""
         self._unknown: set[int] = set()
         """Commands that ended with ``OutcomeUnknown``."""
 
@@ -244,6 +244,8 @@ class QueueWriters(Actor):
             if cluster.members[member_name].running:
                 name = self._new_name()
                 self._added[member_name].append(name)
+                program = type(cluster.members[member_name].own_ledger)
+                self._releases[name] = releases_of(program).number
                 cluster.history_of(member_name).linearizability.called(name, member_name, 1)
                 cluster.record("enqueue", name, "at", member_name)
                 cluster.members[member_name].enqueue(name)
@@ -280,6 +282,8 @@ class QueueWriters(Actor):
                 raise InvariantViolated("queue order", f"{member_name} lost {sorted(lost)}")
             applied = [name for name in names if name in positions]
             for earlier, later in combinations(applied, 2):
+                if self._releases[later] < self._releases[earlier]:
+                    continue  # After a rollback, newer commands stay stored until the next update.
                 # The next start cannot wait for a command that it does not know, and that may
                 # still be in the network.
                 if positions[later] < positions[earlier] and earlier not in unstored:

@@ -1,4 +1,4 @@
-"""Faults that lose or damage data: lost storages, clones, lost majorities, corruption and edits."""
+"""Faults that lose or damage data: lost storages, clones, lost majorities and corruption."""
 
 from random import Random
 
@@ -9,18 +9,14 @@ from wraft.core._journal.records import restore
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import COMMAND, Index, generation_of
 from wraft.core.errors import OperationRefused
-from wraft.testing._invariants.base import InvariantViolated
 from wraft.testing._invariants.membership import check_forced_cluster
 from wraft.testing._offline_storage import OfflineStorage, recover
 from wraft.testing._simulation.actors.base import Actor
 from wraft.testing._simulation.cluster import SimulatedCluster
-from wraft.testing._simulation.ledgers import EditedLedger, OriginalLedger, StainedLedger
+from wraft.testing._simulation.ledgers import StainedLedger
 from wraft.testing._simulation.member import SimulatedMember
 from wraft.testing._simulation.schedule import random_delay
 from wraft.testing._simulation.storage import StorageImage
-
-_CLEAN_STOP = 0.02
-"""Seconds in which a stopping member can store its digest and snapshot."""
 
 
 class LostStorages(Actor):
@@ -251,17 +247,17 @@ class Corruptions(Actor):
         self._cluster.record("corrupted", name)
         self._cluster.corrupted.add(name)
 
-    def in_doubt(self) -> list[Driver]:
+    def _in_doubt(self) -> list[Driver]:
         """Return the running members whose replay differs."""
         members = self._cluster.members.values()
         drivers = [one.driver for one in members if one.running and one.driver]
         return [one for one in drivers if one.corruption.comparison().replay_differs]
 
-    def accept_replay(self) -> None:
-        """Accept the replay of one member that is in doubt, if any, as an operator would."""
-        if drivers := self.in_doubt():
-            self._cluster.record("replay accepted", drivers[0].raft.node_id)
-            drivers[0].request_snapshot(accept_replay=True)
+    def accept_replays(self) -> None:
+        """Accept the replay of each member that is in doubt, as an operator would."""
+        for driver in self._in_doubt():
+            self._cluster.record("replay accepted", driver.raft.node_id)
+            driver.request_snapshot(accept_replay=True)
 
     def are_repaired(self) -> bool:
         """Whether all members have the same state, and know it."""
@@ -271,84 +267,3 @@ class Corruptions(Actor):
             for member in members
             if member.driver is not None
         )
-
-
-class Edits(Actor):
-    """A careless author restarts the members with an edited program, and later reverts the edit."""
-
-    def __init__(self, cluster: SimulatedCluster) -> None:
-        super().__init__(cluster)
-        self._program: type[OriginalLedger] = OriginalLedger
-        self._protected: list[int] = []
-        """The commands whose effects a majority of the voters recorded before the first edit."""
-
-    def start(self) -> None:
-        self._events.repeat("first-edit", self._profile.edit_every / 10, self._begin)
-        self._events.repeat("edit", self._profile.edit_every, self._edit)
-        self._repeat_at_member("clean-stop", self._profile.edit_every, self._leave)
-
-    def _begin(self, rng: Random) -> None:
-        """Make the first edit, preferably while an absent voter lacks what a majority recorded."""
-        members = self._cluster.members
-        rafts = [member.raft for member in members.values() if member.raft]
-        if self._protected or not rafts:
-            return
-        voters = max(rafts, key=lambda raft: raft.configuration_index).configuration.all_voters
-        recorded = {name: self._recorded(members[name]) for name in voters}
-        majority = sorted(recorded.values(), key=len)[(len(voters) - 1) // 2] if voters else []
-        lags = any(not members[name].running and recorded[name] < majority for name in voters)
-        if lags or rng.random() < 0.02:
-            self._protected = majority
-            self._edit(rng)
-
-    def _recorded(self, member: SimulatedMember) -> list[int]:
-        """Return the commands that a member's durable digest or snapshot covers."""
-        journal = restore(member.storage.load(), member.node_id)
-        return _replay(journal, journal.digest.index if journal.digest else 0, member)
-
-    def _edit(self, rng: Random) -> None:
-        cluster = self._cluster
-        if not self._protected:
-            return
-        self._program = EditedLedger if self._program is OriginalLedger else OriginalLedger
-        cluster.corrupted.update(cluster.members)
-        gap, grace = rng.choice([0.0, 0.0, 0.2]), rng.choice([0.0, _CLEAN_STOP])
-        cluster.record("edit" if self._program is EditedLedger else "edit reverted", gap, grace)
-        for turn, name in enumerate(rng.sample(list(cluster.members), len(cluster.members))):
-            cluster.schedule.after(turn * gap, self._restart, name, grace, 0.05)
-
-    def _leave(self, name: NodeId, rng: Random) -> None:
-        self._cluster.record("clean stop", name)
-        self._restart(name, _CLEAN_STOP, random_delay(rng, 2 * self._profile.down_time))
-
-    def _restart(self, name: NodeId, grace: float, down: float) -> None:
-        """Restart with the current program. With seconds of ``grace``, stop like ``wraft run``."""
-        member = self._cluster.members[name]
-        member.program = self._program
-        if grace and member.driver and member.running and not member.paused and self._events.active:
-            member.driver.step_down()
-            if not member.driver.corruption.needs_log:
-                member.take_snapshot()
-        self._cluster.schedule.after(grace, self._stop, name, down)
-
-    def _stop(self, name: NodeId, down: float) -> None:
-        if self._events.active:
-            self._cluster.crash(name)
-            self._cluster.restart_later(name, down)
-
-    def revert(self) -> None:
-        """Stop the members that run the edited program, so that they restart with the original."""
-        self._program = OriginalLedger
-        for name, member in self._cluster.members.items():
-            member.program = OriginalLedger
-            if isinstance(member.ledger, EditedLedger):
-                self._cluster.crash(name)
-
-    def check(self) -> None:
-        """Check that every member has the original effects of the protected commands."""
-        for name, member in self._cluster.members.items():
-            if isinstance(member.ledger, OriginalLedger):
-                values = member.ledger.values[: len(self._protected)]
-                if values != self._protected:
-                    message = f"{name} has {values}, but a majority recorded {self._protected}"
-                    raise InvariantViolated("recorded effects", message)

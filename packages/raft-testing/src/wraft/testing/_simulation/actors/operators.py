@@ -10,8 +10,10 @@ from wraft.core._consensus.configuration import Configuration
 from wraft.core._driver.driver import Driver
 from wraft.core._wire.messages import MembersChange
 from wraft.testing._simulation.actors.base import Actor
-from wraft.testing._simulation.ledgers import PROGRAMS, is_deep
+from wraft.testing._simulation.cluster import SimulatedCluster
 from wraft.testing._simulation.profiles import CHANGE_TIMEOUT
+from wraft.testing._simulation.programs import EDITS, PROGRAMS, FirstProgram, is_deep
+from wraft.testing._simulation.schedule import random_delay
 
 
 class Operators(Actor):
@@ -97,10 +99,12 @@ class Updates(Actor):
 
     def finish(self) -> None:
         """Stop every member that runs an older program, so that it restarts with the newest."""
-        for name, member in self._cluster.members.items():
-            if member.program is not PROGRAMS[-1]:
-                member.program = PROGRAMS[-1]
-                self._cluster.crash(name, clean=True)
+        _stop_others(self._cluster, PROGRAMS[-1])
+
+    def have_switched(self) -> bool:
+        """Whether the newest release applies the commands on all members."""
+        members = self._cluster.members.values()
+        return all(isinstance(one.ledger, PROGRAMS[-1]) for one in members if one.running)
 
     def able_member(self) -> NodeId | None:
         """Return a voter that can apply the whole log; None if there is none.
@@ -109,8 +113,82 @@ class Updates(Actor):
         """
         rafts = [member.raft for member in self._cluster.members.values() if member.raft]
         newest = max(rafts, key=lambda raft: (raft.log.last_term, raft.log.last_index))
-        version = max(raft.configuration.state_version for raft in rafts)
-        if any(map(is_deep, range(2 * self._cluster.counts["write"]))):
-            version = PROGRAMS[-1].state_version  # Only the newest program can apply these writes.
+        number = _newest_release(self._cluster)
+        writes = range(2 * self._cluster.counts["write"])
+        if self._profile.update_every and any(map(is_deep, writes)):
+            number = PROGRAMS[-1].number  # Only the newest program can apply these writes.
         voters = [raft for raft in rafts if raft.node_id in newest.configuration.voters]
-        return next((raft.node_id for raft in voters if raft.versions.own >= version), None)
+        return next((raft.node_id for raft in voters if raft.code.release_number >= number), None)
+
+
+_CLEAN_STOP = 0.02
+"""Seconds in which a stopping member can store its digest and snapshot."""
+
+
+class Edits(Actor):
+    """A careless author deploys edits and releases, in turn or together, and abandons some."""
+
+    def start(self) -> None:
+        self._events.repeat("edit", self._profile.edit_every, self._deploy)
+        self._repeat_at_member("clean-stop", 2 * self._profile.edit_every, self._leave)
+
+    def _deploy(self, rng: Random) -> None:
+        cluster = self._cluster
+        active = _newest_release(cluster)
+        choices = {
+            "edit": EDITS,
+            "release": PROGRAMS[active:] or PROGRAMS,
+            "rollback": PROGRAMS[active - 1 : active],
+        }
+        (event,) = rng.choices(list(choices), weights=(2, 3, 1))
+        program = rng.choice(choices[event])
+        names = rng.sample(list(cluster.members), len(cluster.members))
+        if rng.random() < 0.25:
+            del names[rng.randrange(1, len(names)) :]
+            cluster.record("deployment abandoned")
+        gap, grace = rng.choice([0.0, 0.0, 0.1, 0.4]), rng.choice([0.0, _CLEAN_STOP])
+        cluster.record(event, program.__name__, names, gap, grace)
+        for turn, name in enumerate(names):
+            cluster.schedule.after(turn * gap, self._install, name, program, grace)
+
+    def _install(self, name: NodeId, program: type[FirstProgram], grace: float) -> None:
+        if self._events.active:
+            self._cluster.members[name].program = program
+            self._restart(name, grace, 0.05)
+
+    def _leave(self, name: NodeId, rng: Random) -> None:
+        self._cluster.record("clean stop", name)
+        self._restart(name, _CLEAN_STOP, random_delay(rng, 2 * self._profile.down_time))
+
+    def _restart(self, name: NodeId, grace: float, down: float) -> None:
+        """Restart a member. With seconds of ``grace``, stop like ``wraft run``."""
+        member = self._cluster.members[name]
+        if grace and member.driver and member.running and not member.paused:
+            member.driver.step_down()
+            member.take_snapshot()
+        self._cluster.schedule.after(grace, self._stop, name, down)
+
+    def _stop(self, name: NodeId, down: float) -> None:
+        if self._events.active:
+            self._cluster.crash(name)
+            self._cluster.restart_later(name, down)
+
+    def revert(self) -> None:
+        """Put the code of the cluster's release back on all members."""
+        _stop_others(self._cluster, PROGRAMS[_newest_release(self._cluster) - 1])
+
+
+def _stop_others(cluster: SimulatedCluster, program: type[FirstProgram]) -> None:
+    """Stop the members that run another program, so that they restart with this one."""
+    for name, member in cluster.members.items():
+        member.program = program
+        if type(member.own_ledger) is not program:
+            cluster.crash(name, clean=True)
+
+
+def _newest_release(cluster: SimulatedCluster) -> int:
+    """Return the number of the newest release in any member's log."""
+    members = cluster.members.values()
+    stored = [one for member in members for _, one in member.storage.durable.configurations()]
+    current = [member.raft.configuration for member in members if member.raft]
+    return max(one.release.number for one in stored + current if one.release)
