@@ -8,7 +8,7 @@ from msgspec import inspect
 
 from wraft.core._consensus.log import Snapshot
 from wraft.core._state_machine.sessions import SessionCommands
-from wraft.core._wire.messages import AnyMessage, Header, StateVersions
+from wraft.core._wire.messages import AnyMessage, Header
 from wraft.introducer._frames import ClientFrame
 from wraft.node._member.requests import AnyRequest
 from wraft.node._service.messages import FromClient, FromMember
@@ -20,7 +20,7 @@ from wraft.transport.webrtc._signalling import signals
 from wraft.web._shell.model.presence import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
-    "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),
+    "members": (AnyMessage, Header, SessionCommands, Snapshot, Announcement),
     "clients": (FromClient, FromMember, AnyRequest),
     "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
     "introducers": (ClientFrame, ServerFrame, room.Message),

@@ -17,7 +17,6 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import SchemaMismatch
 from wraft.core._wire import decoding as msgpack_decoding
 from wraft.core._wire.codec import EMPTY_HEADER, decode_any_message
-from wraft.core._wire.messages import StateVersions, decode_versions
 from wraft.core.errors import UnsupportedVersion
 from wraft.transport.common import _decoding as json_decoding
 from wraft.transport.common.unstable import framing
@@ -88,12 +87,6 @@ def test_a_deep_message_of_a_broker_is_ignored(levels: int) -> None:
     fields = f'"member":"{MEMBER}","connection":"c"'
     assert room.decode(json_with(3, fields).encode()) is not None
     assert room.decode(json_with(levels, fields).encode()) is None
-
-
-@levels
-def test_deep_versions_in_an_answer_are_ignored(levels: int) -> None:
-    assert decode_versions(array_with(3, b"\x07", b"\x80")) == StateVersions(7, {})
-    assert decode_versions(array_with(levels, b"\x07", b"\x80")) == StateVersions(0, {})
 
 
 @levels

@@ -61,8 +61,5 @@ async def test_only_its_app_starts_on_a_journal_whatever_the_name_of_the_class()
         await shop.propose(1)
     with pytest.raises(WrongApp, match=r'stored data .* app_name: ClassVar\[str\] = "Shop"'):
         await node_with(Game(), A, network, storage=storage).__aenter__()
-    async with (
-        node_with(Store(), A, network, storage=storage),
-        node_with(Shop(), B, network) as shop,
-    ):
-        assert await shop.propose(1) == 2
+    async with node_with(Store(), A, network, storage=storage) as store:
+        assert store.status().state.missing_release, "the same app, whose edit needs a release"

@@ -343,7 +343,7 @@ async def test_a_value_that_no_release_can_convert_names_the_way_out(tmp_path: P
             for text in "Tea", "":
                 await enter(ann, app.save(text))
         async with devices.open("ann", builds.build(deleting, Code(fault=CLEAN))) as ann:
-            assert "wraft web release --amend" in str(ann.status().state.error)
+            assert "wraft release --amend" in str(ann.status().state.error)
 
 
 class Bin(Struct):

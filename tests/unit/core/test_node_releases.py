@@ -35,7 +35,7 @@ def builds(tmp_path: Path) -> Iterator[Builds]:
 
 
 class Devices(People):
-    """Each is killed at the end of its visit, so the next one replays its log."""
+    """Pages. Each is killed at the end of its visit, so the next one replays its log."""
 
     @asynccontextmanager
     async def open(self, name: str, app: Any) -> AsyncIterator[Node[Any]]:
@@ -45,7 +45,7 @@ class Devices(People):
             node_id=name,
             storage=self.storages.setdefault(name, MemoryStorage()),
             transport=self.network.transport(),
-            config=self.config,
+            config=replace(self.config, switch_immediately=True),
             bootstrap=is_first,
         ) as node:
             yield node
@@ -70,15 +70,14 @@ THREE = [(1, "Typo", 26), (3, "Hotel", 2026)], 3
 
 
 @pytest.mark.parametrize("name", ["ann", "newcomer"])
-async def test_the_first_command_of_an_updated_bot_follows_its_own_rules(
+async def test_the_first_command_of_an_updated_page_follows_its_own_rules(
     builds: Builds, name: str
 ) -> None:
     devices, two = Devices(), builds.build(ONE, TWO)
     async with devices.open("ann", builds.build(ONE)) as ann:
         await devices.keep(ann)
-    async with devices.open(name, two) as bot:
-        with pytest.raises(Refused, match="Check the year"):
-            await bot.propose(two.save("Typo", 26))
+    async with devices.open(name, two) as page:
+        assert "Check the year" in str(await enter(page, two.save("Typo", 26)))
 
 
 async def _use(node: Node[Any], code: Code, rng: Random) -> None:
@@ -168,12 +167,12 @@ async def test_a_device_without_a_majority_shows_its_data_in_the_new_form(builds
 @pytest.mark.parametrize(
     "history, running, advice",
     [
-        ((ONE, Code(step=2)), None, "restore r2_"),
-        ((ONE, Code(step=2), Code(step=3)), None, "restore r2_"),
+        ((ONE, Code(step=2)), None, "earlier code (r2_"),
+        ((ONE, Code(step=2), Code(step=3)), None, "earlier code (r2_"),
         pytest.param(
             (ONE, TWO),
             Code(step=2),
-            "this State is not a release",
+            "this State has unreleased changes",
             marks=pytest.mark.skipif(
                 sys.platform == "emscripten", reason="the builder compares a page's code"
             ),
@@ -206,7 +205,7 @@ async def test_a_merge_continues_either_release_2(builds: Builds, second: Code) 
 
 async def test_a_cluster_that_began_without_a_release_never_gets_one(builds: Builds) -> None:
     devices, draft, two = Devices(), builds.build(ONE), builds.build(ONE, Code(fields=1))
-    releases_of(draft).is_draft = True
+    releases_of(draft).make_draft()
     async with devices.open("ann", draft) as ann, devices.open("bot", two) as bot:
         await enter_three(bot)
         await eventually(lambda: data_of(ann.state) == THREE)

@@ -309,7 +309,7 @@ async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
     encode = StateMachine(KeyValue()).encode_command
     async with member(bootstrap=True) as node:
         port = node.serve_client("client", client)
-        assert (port.proposed_at, port.state_version) == (0, 0)
+        assert port.proposed_at == 0
         for key in ("k", "l"):
             proposals.add(encode(KeyValue.put(key, "v")), 0, 1, lambda _: None)
             batch = proposals.take(0, port.proposed_at)

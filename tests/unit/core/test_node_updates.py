@@ -1,90 +1,54 @@
-"""Members are updated one after the other, to a program with a newer version of the state."""
+"""Members are updated one after the other, to a program with a newer release."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
-from typing import Any, ClassVar, TypeAlias
+from pathlib import Path
+from typing import Any, ClassVar
+from unittest.mock import patch
 
 import pytest
 from msgspec import Struct
 
 from tests.unit.core.cluster import A, B, C, node_with
+from tests.unit.core.releases import Builds, Code, builds_in, data_of
 from tests.waiting import eventually
-from wraft.core import Context, Node, Role
+from wraft.core import Context, Node, Refused, Role
 from wraft.core.errors import (
-    ClusterVersionTooLow,
     OutcomeUnknown,
     StateFailed,
 )
 from wraft.core.interfaces import State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.recovery import force_new_cluster, restore_backup
 
 pytestmark = pytest.mark.anyio
 
 
-ENDLESS = 13
-"""The older program never returns from adding this number."""
+ONE = Code()
+TWO = Code(earliest=2000, renames=1)
 
 
-class Add(Struct, frozen=True, tag="add"):
-    """Add a number."""
-
-    number: int
-
-
-class Double(Struct, frozen=True, tag="double"):
-    """Only newer programs know this command."""
-
-    state_version: ClassVar[int] = 2
-
-
-class Old(Struct):
-    """The state of the older program."""
-
-    state_version: ClassVar[int] = 1
-    total: int = 0
-
-    def apply(self, command: Add, context: Context) -> int:
-        self.total += command.number
-        return self.apply(command, context) if command.number == ENDLESS else self.total
-
-
-class New(Struct):
-    """That of the newer program, which also corrects the addition: there are no negative sums."""
-
-    app_name: ClassVar[str] = "Old"
-    state_version: ClassVar[int] = 2
-    total: int = 0
-
-    def apply(self, command: Add | Double, context: Context) -> int:
-        if command == Add(ENDLESS):
-            raise ValueError("this number is not allowed")
-        if isinstance(command, Double):
-            self.total *= 2
-        else:
-            self.total += command.number
-            if context.version >= 2:
-                self.total = max(self.total, 0)
-        return self.total
-
-
-Sum: TypeAlias = Node[Any]
+@pytest.fixture
+def builds(tmp_path: Path) -> Iterator[Builds]:
+    with builds_in(tmp_path) as made:
+        yield made
 
 
 class Cluster:
     """Three members that keep their storages over a restart."""
 
     def __init__(self) -> None:
-        self.nodes: dict[str, Sum] = {}
+        self.nodes: dict[str, Node[Any]] = {}
         self._network = MemoryNetwork()
-        self._storages = {name: MemoryStorage() for name in (A, B, C)}
+        self.storages = {name: MemoryStorage() for name in (A, B, C)}
         self._tasks: dict[str, tuple[asyncio.Task[None], asyncio.Event]] = {}
 
-    async def start(self, name: str, state: State) -> Sum:
+    async def start(self, name: str, state: State) -> Node[Any]:
         """Start a member with this state. If it runs, stop it before."""
         await self.stop(name)
         node = node_with(
-            state, name, self._network, storage=self._storages[name], bootstrap=name == A
+            state, name, self._network, storage=self.storages[name], bootstrap=name == A
         )
         started, stop = asyncio.Event(), asyncio.Event()
 
@@ -105,116 +69,184 @@ class Cluster:
             stop.set()
             await task
 
-    async def settle(self, *, version: int) -> None:
-        """Wait until all members know this version and a leader."""
+    async def settle(self, *, release: int) -> None:
+        """Wait until all members know this release and a leader."""
         await eventually(
             lambda: all(
-                (status := node.status()).state.version == version
+                (status := node.status()).state.release == release
                 and len(status.voters) == 3
                 and status.leader is not None
                 for node in self.nodes.values()
             )
         )
 
-    def is_blocked(self, name: str) -> bool:
-        return self.nodes[name].status().state.error is not None
-
-    def totals(self) -> list[int]:
-        return [node.state.total for node in self.nodes.values()]
-
 
 @asynccontextmanager
-async def running(program: type[Old | New]) -> AsyncIterator[Cluster]:
+async def running(program: Any, release: int = 1) -> AsyncIterator[Cluster]:
     """Start three members that all run this program."""
     cluster = Cluster()
     try:
         for name in (A, B, C):
             await cluster.start(name, program())
-        await cluster.settle(version=program.state_version)
+        await cluster.settle(release=release)
         yield cluster
     finally:
         for name in (A, B, C):
             await cluster.stop(name)
 
 
-async def test_members_are_updated_one_after_the_other_while_all_take_commands() -> None:
-    async with running(Old) as cluster:
+async def test_members_are_updated_one_after_the_other_while_all_take_commands(
+    builds: Builds,
+) -> None:
+    one, two = builds.build(ONE), builds.build(ONE, TWO)
+    async with running(one) as cluster:
         for name in (A, B):
-            node = await cluster.start(name, New())
-            assert await node.propose(Add(-1)) < 0, "newer members still behave like the older one"
-            assert await cluster.nodes[C].propose(Add(-1)) < 0
-        await cluster.start(C, New())
-        await cluster.settle(version=2)
-        assert await cluster.nodes[B].propose(Add(-1)) == 0
-        assert await cluster.nodes[A].propose(Add(2)) == 2
-        assert await cluster.nodes[C].propose(Double()) == 4
-        await eventually(lambda: cluster.totals() == [4, 4, 4])
+            node = await cluster.start(name, two())
+            await node.propose(two.save("Typo", 26))  # The earlier rules still hold.
+            await cluster.nodes[C].propose(one.save("Typo", 26))
+        status = cluster.nodes[A].status().state
+        assert (status.releases, status.blocking_members) == ({A: 2, B: 2, C: 1}, (C,))
+        await cluster.start(C, two())
+        await cluster.settle(release=2)
+        for node in cluster.nodes.values():
+            with pytest.raises(Refused, match="Check the year"):
+                await node.propose(two.save("Typo", 26))
+            assert list(node.state.list_1) == [1, 2, 3, 4]
 
 
-class Noting(New):
-    """Notes the version and the sender of each command, and whether it has a time."""
-
-    seen: list[tuple[int, str, bool]] = []
-
-    def apply(self, command: Add | Double, context: Context) -> int:
-        self.seen.append((context.version, context.sender, context.now > 1e9))
-        return super().apply(command, context)
-
-
-@pytest.mark.slow
-async def test_a_command_keeps_its_version_sender_and_time_across_an_update() -> None:
-    async with running(Old) as cluster:
-        node = await cluster.start(B, Noting())
-        await cluster.nodes[A].admin.transfer_leadership(A)
-        await cluster.nodes[C].propose(Add(1))
-        for name in (C, A):
-            await cluster.start(name, Noting())
-        await cluster.settle(version=2)
-        await node.propose(Double())
-        expected = [(1, C, True), (2, B, True)]
-        await eventually(lambda: all(one.state.seen == expected for one in cluster.nodes.values()))
+async def test_an_update_can_be_abandoned_even_after_a_snapshot(builds: Builds) -> None:
+    one, two = builds.build(ONE), builds.build(ONE, TWO)
+    async with running(one) as cluster:
+        for name in (A, B):
+            node = await cluster.start(name, two())
+            await node.propose(two.save("Tea"))
+            node.admin.take_snapshot()
+        for name in (A, B):
+            node = await cluster.start(name, one())
+            assert await node.read(lambda state: list(state.list_0)) == [1, 2]
 
 
-@pytest.mark.parametrize("leader", [A, B])
-async def test_a_command_that_a_member_cannot_apply_is_refused_immediately(leader: str) -> None:
-    """By a newer leader, and by an older one."""
-    async with running(Old) as cluster:
-        await cluster.start(A, New())
-        await cluster.nodes[A].admin.transfer_leadership(leader)
-        with pytest.raises(ClusterVersionTooLow, match=r"needs version 2.*uses version 1") as error:
-            await cluster.nodes[A].propose(Double())
-        assert error.value.members == {B: 1, C: 1}
-        assert await cluster.nodes[A].propose(Add(1)) == 1
+async def test_a_waiting_member_migrates_only_when_its_own_state_is_needed(builds: Builds) -> None:
+    two = builds.build(ONE, TWO)
+    with patch.object(two, "migrate", wraps=two.migrate) as migrate:
+        async with running(builds.build(ONE)) as cluster:
+            node, seen = await cluster.start(A, two()), []
+            node.observe_applied(lambda command, result: seen.append((command, result)))
+            for number in (1, 2):
+                await node.propose(two.save("Tea"))
+                found = await node.read(two.find(number))
+            await node.admin.backup()
+            assert migrate.call_count == 1, "the trial"
+            assert seen == [(two.save("Tea"), 1), (two.save("Tea"), 2)]
+            assert found == node.state.list_1[2] == node.state.list_1[1]
+            assert migrate.call_count == 2
 
 
-async def test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_apply_it() -> None:
-    async with running(Old) as cluster:
-        await cluster.nodes[A].propose(Add(1))
+async def test_a_query_whose_result_has_a_new_field_gets_the_migrated_value(builds: Builds) -> None:
+    noting = Code(fields=1, fault="for one in data['list_0'].values(): one['note_0'] = 'old'")
+    two = builds.build(ONE, noting)
+    async with running(builds.build(ONE)) as cluster:
+        node = await cluster.start(A, two())
+        await node.propose(two.save("Tea"))
+        assert (await node.read(two.find(1))).note_0 == "old"
+
+
+async def test_a_broken_migration_stops_only_its_member(builds: Builds) -> None:
+    one, broken = builds.build(ONE), builds.build(ONE, Code(fault="raise KeyError('oops')"))
+    async with running(one) as cluster:
+        await cluster.nodes[C].propose(one.save("Tea"))
+        cluster.nodes[C].admin.take_snapshot()
+        node = await cluster.start(C, broken())
+        assert "oops" in await eventually(lambda: node.status().state.error)
+        assert await cluster.nodes[A].propose(one.save("Tea")) == 2
+        node = await cluster.start(C, builds.build(ONE, TWO)())
+        assert await node.read(lambda state: list(state.list_1)) == [1, 2]
+
+
+async def test_the_earlier_code_continues_if_a_migration_fails_after_all_trials(
+    builds: Builds,
+) -> None:
+    picky = Code(fault="assert not data['last']")
+    two, three = builds.build(ONE, picky), builds.build(ONE, picky, TWO)
+    async with running(builds.build(ONE)) as cluster:
+        for name in (A, B):
+            node = await cluster.start(name, two())
+            await node.admin.confirm_leader()
+        await cluster.stop(C)
+        await cluster.nodes[A].propose(two.save("Tea"))
+        node = await cluster.start(C, two())  # Its trial precedes that command.
+        await cluster.settle(release=2)
+        assert await node.propose(two.save("Tea")) == 2
+        assert "release 1 still applies" in str(node.status().state.migration_error)
+        with pytest.raises(StateFailed, match="cannot be migrated"):
+            await node.read(data_of)
+        for name in (A, B, C):
+            node = await cluster.start(name, three())
+        await cluster.settle(release=3)
+        assert await node.propose(three.save("Tea")) == 3
+        assert node.status().state.migration_error is None
+
+
+@pytest.mark.parametrize("way", ["restart", "snapshot", "forced recovery", "backup"])
+async def test_edited_code_never_takes_over_the_data(builds: Builds, way: str) -> None:
+    first, edited = builds.build(running=ONE), builds.build(running=Code(earliest=2000))
+    async with running(first) as cluster:
+        await cluster.nodes[A].propose(first.save("Typo", 26))
+        backup = await cluster.nodes[A].admin.backup()
+        if way == "snapshot":
+            cluster.nodes[A].admin.take_snapshot()
+        if way in ("forced recovery", "backup"):
+            for name in (A, B, C):
+                await cluster.stop(name)
+        if way == "forced recovery":
+            await force_new_cluster(cluster.storages[A], A, others_are_lost=True)
+        elif way == "backup":
+            cluster.storages[A] = MemoryStorage()
+            await restore_backup(backup, lambda: cluster.storages[A], A)
+        node = await cluster.start(A, edited())
+        with pytest.raises(StateFailed, match="wraft release"):
+            await node.read(data_of)
+        node = await cluster.start(A, first())
+        assert await node.read(data_of) == ([(1, "Typo", 26)], 1)
+
+
+class Deep(Struct):
+    """Needs more stack than it gets, until ``has_stack`` is set."""
+
+    has_stack: ClassVar[bool] = False
+    total: int = 0
+
+    def apply(self, command: int, context: Context) -> int:
+        self.total += command
+        return self.total if self.has_stack else self.apply(command, context)
+
+
+async def test_a_command_that_exhausts_the_stack_waits_for_a_member_that_can_apply_it() -> None:
+    async with running(Deep) as cluster:
         with pytest.raises(OutcomeUnknown, match="no member can apply the log"):
-            await cluster.nodes[B].propose(Add(ENDLESS))
-        await cluster.start(C, New())
-        assert await cluster.nodes[C].propose(Add(2)) == 3
-        for name in (A, B):
-            assert cluster.is_blocked(name)
-            await cluster.start(name, New())
-        await eventually(lambda: cluster.totals() == [3, 3, 3])
+            await cluster.nodes[B].propose(1)
+        with patch.object(Deep, "has_stack", new=True):
+            assert await (await cluster.start(C, Deep())).propose(2) == 3
+            for name in (A, B):
+                assert cluster.nodes[name].status().state.error
+                assert await (await cluster.start(name, Deep())).read(lambda one: one.total) == 3
 
 
-async def test_an_outdated_member_keeps_storing_and_voting() -> None:
-    async with running(New) as cluster:
-        await cluster.nodes[A].propose(Add(1))
-        old = await cluster.start(C, Old())
-        await eventually(lambda: old.status().state.error is not None)
-        assert "update this member" in str(old.status().state.error)
+async def test_an_outdated_member_keeps_storing_and_voting(builds: Builds) -> None:
+    one, two = builds.build(ONE), builds.build(ONE, TWO)
+    async with running(two, release=2) as cluster:
+        await cluster.nodes[A].propose(two.save("Tea"))
+        old = await cluster.start(C, one())
+        await eventually(lambda: old.status().state.missing_release == 2)
         assert old.status().error is None
-        with pytest.raises(StateFailed, match="update this member"):
-            await old.read(lambda state: state.total)
-        with pytest.raises(StateFailed, match="update this member"):
+        with pytest.raises(StateFailed, match="release 2"):
+            await old.read(data_of)
+        with pytest.raises(StateFailed, match="release 2"):
             old.admin.take_snapshot()
-        assert await old.propose(Add(2)) == 3
+        assert await old.propose(one.save("Tea")) == 2
         await cluster.stop(B)
-        assert await cluster.nodes[A].propose(Double()) == 6
+        assert await cluster.nodes[A].propose(two.save("Tea")) == 3
         assert cluster.nodes[A].status().role is Role.LEADER
         assert cluster.nodes[A].status().state.outdated_members == (C,)
-        await cluster.start(C, New())
-        assert await cluster.nodes[C].read(lambda state: state.total) == 6
+        await cluster.start(C, two())
+        assert await cluster.nodes[C].read(lambda state: state.last) == 3

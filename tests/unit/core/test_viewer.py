@@ -10,8 +10,8 @@ from wraft.core import Context, Node, Viewer, command
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.log import Snapshot
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._types import CONFIGURATION, NOOP, Entry
-from wraft.core.errors import UnsupportedVersion, WrongApp
+from wraft.core._types import CONFIGURATION, NOOP, Entry, Release
+from wraft.core.errors import MissingRelease, WrongApp
 from wraft.core.memory import MemoryStorage
 
 
@@ -60,11 +60,11 @@ def test_it_continues_from_a_snapshot_through_a_forcing() -> None:
     assert (viewer.state, viewer.configuration.generation) == (Dice([("ann", 1, 2)], 99), 1)
 
 
-def test_it_stops_before_a_version_that_it_does_not_know() -> None:
+def test_it_stops_before_a_release_that_it_does_not_know() -> None:
     viewer = Viewer(Dice())
-    viewer.apply([configured(1, Configuration(state_version=1)), Entry(2, 1, NOOP, b"")])
+    viewer.apply([configured(1, Configuration(release=Release(2, "b"))), Entry(2, 1, NOOP, b"")])
     viewer.apply([Entry(1, 1, NOOP, b"")])
-    assert (type(viewer.error), viewer.index) == (UnsupportedVersion, 0)
+    assert (type(viewer.error), viewer.index) == (MissingRelease, 0)
 
 
 def test_it_takes_nothing_of_another_app() -> None:

@@ -9,7 +9,7 @@ from tests.unit.core.support import Member, configured, entry
 from wraft.core import Config
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.election import campaigns
-from wraft.core._consensus.extensions.state_versions import may_lead
+from wraft.core._consensus.extensions.releases import may_lead
 from wraft.core._consensus.log import Restored, Snapshot
 from wraft.core._consensus.raft import Raft
 from wraft.core._wire.messages import Header
@@ -46,7 +46,7 @@ def test_voters_campaign_until_their_removal_is_committed(
 
 def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() -> None:
     raft = Member().raft
-    raft.versions.can_apply = False
+    raft.code.can_apply = False
     raft.connected = frozenset("bx")
     raft.headers = {"b": Header(can_apply=False), "x": Header()}
     assert not campaigns(raft)
@@ -57,9 +57,9 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
 
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
     raft = Member().raft
-    raft.versions.can_apply = False
+    raft.code.can_apply = False
     raft.install(SNAPSHOT)
-    assert raft.versions.can_apply
+    assert raft.code.can_apply
 
 
 # --- Which configuration in a log is in force, and which members are removed ---------------------

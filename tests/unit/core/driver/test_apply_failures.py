@@ -9,7 +9,7 @@ from tests.unit.core.support import configured, entry
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot, prepare_snapshot
 from wraft.core._state_machine.sessions import Outcome
-from wraft.core._types import SKIPPED, Entry
+from wraft.core._types import SKIPPED, Entry, Release
 from wraft.core._wire.codec import decode_header
 from wraft.core._wire.messages import (
     FAILED,
@@ -22,7 +22,7 @@ from wraft.core._wire.messages import (
 )
 from wraft.core.errors import StateFailed
 
-NEXT_VERSION = replace(Configuration.of("abc"), state_version=1)
+NEXT_RELEASE = replace(Configuration.of("abc"), release=Release(2, "b"))
 
 
 def test_the_state_stays_at_the_last_entry_that_it_could_apply() -> None:
@@ -39,18 +39,20 @@ def test_the_state_stays_at_the_last_entry_that_it_could_apply() -> None:
 def test_a_version_that_this_program_does_not_know_is_not_applied() -> None:
     """It could apply the commands after it, but might get other results than newer programs."""
     rig = Rig("abc").follow()
-    entries = (configured(2, 1, NEXT_VERSION), entry(3, 1, command("c", 1, "k")))
+    entries = (configured(2, 1, NEXT_RELEASE), entry(3, 1, command("c", 1, "k")))
     rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
-    assert "knows only version 0: update this member" in str(rig.driver.state_error)
+    assert rig.machine.missing_release == 2
     assert rig.state.items == {}
 
 
 def test_a_snapshot_of_a_newer_version_is_stored_and_not_loaded() -> None:
     rig = Rig("abc").follow()
-    encoded = prepare_snapshot(Snapshot(9, 1, 8, NEXT_VERSION, rig.machine.snapshot()))
+    newer = Rig().machine
+    newer.release = NEXT_RELEASE.release
+    encoded = prepare_snapshot(Snapshot(9, 1, 8, NEXT_RELEASE, newer.snapshot()))
     size = len(encoded.payload)
     rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
-    assert "knows only version 0" in str(rig.driver.state_error)
+    assert rig.machine.missing_release == 2
     assert rig.raft.snapshot is not None
     assert (rig.raft.snapshot.index, len(rig.checkpoints)) == (9, 1)
     assert rig.to("b") == [AppendReply(1, True, 9)]
@@ -100,16 +102,6 @@ def test_reads_are_refused_if_the_state_cannot_apply_an_entry() -> None:
         rig.driver.read(5.0, reads.append)
     with pytest.raises(StateFailed, match="entry 3"):
         rig.driver.snapshot_of_state()
-
-
-def test_the_leader_checks_only_commands_that_need_a_newer_version_than_is_applied() -> None:
-    rig = Rig("abc").follow()
-    rig.machine.version = 1
-    for version in (1, 2):
-        rig.driver.submit(b"x", 5.0, lambda _: None, version)
-        rig.driver.tick()
-    forwards = [message for message in rig.to("b") if isinstance(message, Forward)]
-    assert [forward.proposals[0].state_version for forward in forwards] == [0, 2]
 
 
 def test_a_follower_leaves_the_answer_to_the_leader() -> None:

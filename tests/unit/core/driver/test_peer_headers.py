@@ -66,8 +66,8 @@ def test_all_peers_are_told_a_new_header() -> None:
     rig.driver.put(PeersChanged(frozenset("bc")))
     entry = configured(1, 1, replace(Configuration.of("abc"), cluster="c1"))
     rig.deliver("b", AppendEntries(1, 0, 0, 0, (entry,)), Header("c1"))
-    assert rig.to("c") == [Greeting(3, 0)]
-    assert decode_header(rig.payloads[-1]) == Header("c1")
+    assert rig.to("c") == [Greeting(0, 0), Greeting(3, 0)]
+    assert decode_header(rig.payloads[-1]) == Header("c1", release=1)
 
 
 def test_members_of_the_same_cluster_and_new_members_are_heard() -> None:
@@ -84,7 +84,7 @@ def test_new_peers_are_greeted_with_the_header_of_this_member() -> None:
     rig = clustered()
     rig.driver.put(PeersChanged(frozenset("bc")))
     assert rig.to("b") == rig.to("c") == [Greeting(3, 0)]
-    assert decode_header(rig.payloads[-1]) == Header("c1")
+    assert decode_header(rig.payloads[-1]) == Header("c1", release=1)
     rig.driver.put(PeersChanged(frozenset("bcd")))
     assert rig.to("b") == []
 
@@ -92,10 +92,10 @@ def test_new_peers_are_greeted_with_the_header_of_this_member() -> None:
 def test_a_new_member_adopts_the_cluster_of_its_first_leader() -> None:
     rig = Rig("")
     rig.driver.put(PeersChanged(frozenset("bc")))
-    assert rig.sent == [], "it has nothing to say"
+    assert decode_header(rig.payloads[-1]) == Header(release=1)
     entry = configured(2, 2, replace(Configuration.of("b"), cluster="c1"))
     rig.deliver("b", AppendEntries(2, 1, 1, 0, (entry,)), Header("c1"))
-    assert decode_header(rig.payloads[-1]) == Header("c1")
+    assert decode_header(rig.payloads[-1]) == Header("c1", release=1)
     rig.deliver("c", append(9, 0, 0), Header("c2"))
     assert rig.raft.leader == "b"
 

@@ -26,7 +26,7 @@ def test_chunks_that_are_repeated_or_belong_to_another_copy_are_ignored() -> Non
     copies, _ = copies_of(Rig())
     results: list[StateChunk | None] = []
     copies.fetch("b", 7, newer_than=0, timeout=100, done=results.append)
-    first = StateChunk(7, 5, 0, 4, 0, b"ab")
+    first = StateChunk(7, 5, 4, 0, b"ab")
     last, wrong = replace(first, offset=2, data=b"cd"), replace(first, offset=2, data=b"xx")
     copies.on_message("b", first)
     copies.on_message("b", first)
@@ -67,5 +67,5 @@ def test_a_member_whose_snapshot_fails_answers_that_it_has_no_state(
     copies, sent = copies_of(rig)
     monkeypatch.setattr(type(rig.machine), "snapshot", lambda _: 1 / 0)
     copies.on_message("b", StateRequest(7, 0, 0))
-    assert sent == [StateChunk(7, 0, 0, 0, 0, b"")]
+    assert sent == [StateChunk(7, 0, 0, 0, b"")]
     assert "cannot copy its state for a peer" in caplog.text

@@ -7,6 +7,7 @@ from tests.unit.core.support import append, configured
 from wraft.core import Role
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import PeersChanged
+from wraft.core._types import Release
 from wraft.core._wire.messages import AppendEntries, AppendReply, Greeting, Header, Recovered
 from wraft.core._wire.records import Incarnation
 from wraft.core.events import (
@@ -21,9 +22,9 @@ from wraft.core.events import (
     NameShared,
     OtherClusterFound,
     PeerIncompatible,
+    ReleaseActivated,
     RoleChanged,
     SnapshotStored,
-    StateVersionRaised,
     StorageSlow,
 )
 
@@ -124,13 +125,15 @@ def test_a_leader_that_steps_down_does_not_know_whether_peers_have_recovered() -
     assert not any(isinstance(event, MemberRecovered) for event in changes.poll())
 
 
-def test_versions_of_the_state() -> None:
-    rig = Rig("abc").follow()
+def test_a_switch_to_a_release_that_this_member_lacks() -> None:
+    first = replace(Configuration.of("abc"), release=Rig().machine.own.release)
+    rig = Rig(configuration=first).follow()
+    rig.deliver("b", AppendEntries(1, 1, 1, 1, ()))
     changes = Changes(rig.driver)
-    entry = configured(2, 1, replace(Configuration.of("abc"), state_version=1))
+    entry = configured(2, 1, replace(Configuration.of("abc"), release=Release(2, "b")))
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry,)))
     events = changes.poll()
-    assert StateVersionRaised(1) in events
+    assert ReleaseActivated(2) in events
     assert MemberOutdated("a", str(rig.driver.state_error)) in events
     assert changes.poll() == []
 
@@ -139,7 +142,7 @@ def test_a_peer_is_reported_as_outdated_only_when_it_says_so() -> None:
     rig = Rig("abc").follow()
     changes = Changes(rig.driver)
     rig.deliver("c", Greeting(3, 9), Header(voter_priority=1))
-    entry = configured(2, 1, replace(Configuration.of("abc"), state_version=1))
+    entry = configured(2, 1, replace(Configuration.of("abc"), release=Release(2, "b")))
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry,)))
     assert MemberOutdated("c", "") not in changes.poll()
     rig.deliver("c", Greeting(3, 9), Header(voter_priority=1, can_apply=False))

@@ -6,20 +6,13 @@ from typing import Any
 import pytest
 
 from wraft.core import Context
-from wraft.core._state_machine.introspection import supported_version, types_of_apply
+from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core.errors import InvalidState
 
 
 class Right:
     def apply(self, command: int, context: Context) -> str:
         return str(command)
-
-
-class Versioned:
-    state_version = 3
-
-    def apply(self, command: int, context: Context) -> str:
-        return f"{command} in version {context.version}"
 
 
 class NoApply:
@@ -63,14 +56,6 @@ class TwoCommands:
 class UnknownType:
     def apply(self, command: "Nowhere", context: Context) -> int:  # type: ignore[name-defined]  # noqa: F821  the point
         return 0
-
-
-@pytest.mark.parametrize("version", [-1, "2", True])
-def test_a_version_that_is_no_number_is_refused(version: object) -> None:
-    state = Versioned()
-    state.state_version = version  # type: ignore[assignment]
-    with pytest.raises(InvalidState, match="must be a whole number"):
-        supported_version(state)
 
 
 @pytest.mark.parametrize(

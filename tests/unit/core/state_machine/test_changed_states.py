@@ -1,19 +1,18 @@
 """A State whose fields or commands have changed reads all stored data, or refuses it."""
 
 from dataclasses import dataclass
-from typing import Annotated, Any, ClassVar, NamedTuple, NotRequired, TypedDict
+from typing import Annotated, Any, NamedTuple, NotRequired, TypedDict
 
 import msgspec
 import pytest
 from msgspec import UNSET, DecodeError, Meta, Struct, UnsetType, defstruct
 
-from wraft.core import Context, Node, prepare_bootstrap
+from wraft.core import Context
 from wraft.core._state_machine.introspection import serializer_of
+from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import CommandDecoder, StateDecoder
-from wraft.core._state_machine.timeline import Contents, Timeline
-from wraft.core.errors import StateFailed, UnsupportedVersion
-from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.errors import UnsupportedVersion
 
 
 def load(old: Any, new: Any) -> Any:
@@ -21,13 +20,13 @@ def load(old: Any, new: Any) -> Any:
     return new
 
 
-def state(version: int = 0, migrate: Any = None, **fields: tuple[Any, Any]) -> Any:
+def state(version: int = 1, migrate: Any = None, **fields: tuple[Any, Any]) -> Any:
     """Return a State with these fields, each with its type and its value."""
-    namespace = {"state_version": version}
-    if migrate is not None:
-        namespace["migrate"] = migrate
+    namespace = {} if migrate is None else {"migrate": migrate}
     kinds = [(name, kind, None) for name, (kind, _) in fields.items()]
-    return defstruct("Shop", kinds, namespace=namespace)(*(value for _, value in fields.values()))
+    kind = defstruct("Shop", kinds, namespace=namespace)
+    releases_of(kind).number = version
+    return kind(*(value for _, value in fields.values()))
 
 
 class Old(Struct, frozen=True, tag="item"):
@@ -70,21 +69,22 @@ def test_a_renamed_field_is_an_error_at_any_depth(
     old: Any, new: Any, value: Any, version: int
 ) -> None:
     decoder = StateDecoder(type(state(items=(new, None))), version)
-    stored = serializer_of(state(items=(old, value))).save()
+    stored = msgspec.msgpack.encode(state(items=(old, value)))
     with pytest.raises(DecodeError, match=r"has no field `title`.*`Shop\.migrate`"):
         decoder.decode(stored)
 
 
 def test_a_new_field_gets_its_default_only_with_a_new_version() -> None:
     old = state(3, count=(int, 7))
-    with pytest.raises(DecodeError, match=r"`tax` of Shop .* `state_version: ClassVar\[int\] = 4`"):
+    with pytest.raises(DecodeError, match=r"`tax` of Shop .* `wraft release`"):
         load(old, state(3, count=(int, 0), tax=(int | None, 5)))
     new = load(old, state(4, count=(int, 0), tax=(int | None, 5)))
     assert (new.count, new.tax) == (7, None)
 
 
-def test_an_older_member_reads_a_snapshot_with_new_fields_but_none_with_renamed_ones() -> None:
-    assert load(state(2, count=(int, 7), tax=(int, 0)), state(1, count=(int, 0))).count == 7
+def test_older_code_refuses_data_with_new_or_renamed_fields() -> None:
+    with pytest.raises(DecodeError, match=r"no field `tax`.*update this program"):
+        load(state(2, count=(int, 7), tax=(int, 0)), state(1, count=(int, 0)))
     with pytest.raises(DecodeError, match=r"`count` of Shop is not stored.*update this program"):
         load(state(2, total=(int, 7)), state(1, count=(int, 0)))
 
@@ -108,12 +108,12 @@ def test_migrate_gets_builtins_and_the_version_that_wrote_them() -> None:
         (lambda data, _: data, "has no field `count`"),
         (lambda data, _: {"totl": data["count"]}, "has no field `totl`"),
         (lambda data, _: {"total": str(data["count"])}, r"Expected `int`.*\$\.total"),
-        (lambda data, _: data["sum"], r"migrate\(data, 0\) has raised KeyError\('sum'\)"),
+        (lambda data, _: data["sum"], r"migrate\(data, 1\) has raised KeyError\('sum'\)"),
         (lambda _data, _: None, "must return the data"),
     ],
 )
 def test_a_wrong_migration_is_an_error_and_changes_nothing(migrate: Any, error: str) -> None:
-    new = state(1, migrate, total=(int, 1))
+    new = state(2, migrate, total=(int, 1))
     with pytest.raises(DecodeError, match=error):
         load(state(count=(int, 7)), new)
     assert new.total == 1
@@ -186,31 +186,3 @@ def test_a_command_that_no_member_could_read_is_not_proposed() -> None:
         machine.encode_command(Larger())
     with pytest.raises(UnsupportedVersion, match="has no field `size`"):
         machine.decode_command(msgspec.msgpack.encode(Larger()))
-
-
-@pytest.mark.anyio
-async def test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrate_it() -> None:
-    class Renamed(Struct):
-        app_name: ClassVar[str] = "Notes"
-        things: list[str] = []
-
-        def apply(self, command: Old, context: Context) -> None:
-            self.things.append(command.title)
-
-    class NewVersion(Renamed):
-        state_version: ClassVar[int] = 1
-
-    class Migrated(NewVersion):
-        @staticmethod
-        def migrate(data: dict[str, Any], version: int) -> dict[str, Any]:
-            return {"things": data["items"]}
-
-    storage = MemoryStorage()
-    await prepare_bootstrap(storage, "a", Contents(Notes(["milk"]), Timeline()))
-    network = MemoryNetwork()
-    for state in Renamed(), NewVersion():
-        async with Node(state, node_id="a", storage=storage, transport=network.transport()) as node:
-            with pytest.raises(StateFailed, match="has no field `items`"):
-                await node.read(repr)
-    async with Node(Migrated(), node_id="a", storage=storage, transport=network.transport()) as new:
-        assert await new.read(lambda notes: notes.things) == ["milk"]

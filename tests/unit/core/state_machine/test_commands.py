@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from dataclasses import dataclass, field
-from typing import Any, ClassVar, assert_type
+from typing import Any, assert_type
 
 import msgspec
 import pytest
@@ -39,15 +39,14 @@ class LoudNotes(Notes):
 
 
 class NewerNotes(Struct):
-    state_version: ClassVar[int] = 3
     texts: list[str] = []
 
-    @command(since={"type": 2})
+    @command
     def add(self, context: Context, text: str, *, times: int = 1, type: str = "plain") -> int:  # noqa: A002 - also the name of the tag
         self.texts += [f"{type} {text}"] * times
         return len(self.texts)
 
-    @command(since=3)
+    @command
     def clear(self, context: Context) -> None:
         self.texts.clear()
 
@@ -115,8 +114,6 @@ def test_a_new_parameter_matters_only_where_it_is_used() -> None:
     old, new = StateMachine(Notes()), StateMachine(NewerNotes())
     assert new.decode_command(old.encode_command(Notes.add("a"))) == NewerNotes.add("a")
     assert old.decode_command(new.encode_command(NewerNotes.add("a"))) == Notes.add("a")
-    calls = NewerNotes.add("a"), NewerNotes.add("a", type="bold"), NewerNotes.clear()
-    assert [new.version_needed_by(call) for call in calls] == [0, 2, 3]
 
 
 class Defaults(Struct):
@@ -167,7 +164,6 @@ HEAD = "@command\n def go(self, context: Context"
         (f"{HEAD}, card) -> None: ...", "must annotate its parameter card"),
         (f"{HEAD}): ...", "must annotate its result"),
         (f"{HEAD}, *cards: int) -> None: ...", r"cannot take \*cards"),
-        (f"{HEAD}, state_version: int) -> None: ...", "cannot take state_version"),
         (f"{HEAD}, card: Nowhere) -> None: ...", "'Nowhere' is not defined"),
         (f"{HEAD}, card: Plain) -> None: ...", "a type for card that cannot be sent: make Plain"),
         (f"{HEAD}) -> Player | Notes: ...", "a type for its result that cannot be sent"),
@@ -177,9 +173,6 @@ HEAD = "@command\n def go(self, context: Context"
         (f"{HEAD}) -> None: ...\n run = go", "Wrong.run is an alias of go"),
         ("def add(self, context: Context) -> None: ...", "Wrong.add hides a command: add @command"),
         ("def apply(self, command: int) -> None: ...", "both apply and @command"),
-        ("@command(since=2)\n def go(self, c: Context) -> None: ...", r"ClassVar\[int\] = 2"),
-        ("@command(since='2')\n def go(self, c: Context) -> None: ...", "is a whole number"),
-        ("@command(since={'x': 2})\n def go(self, c: Context) -> None: ...", "no parameter x"),
     ],
 )
 def test_a_wrong_command_says_what_to_change(body: str, error: str) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from math import inf, nan
-from typing import Any, ClassVar
+from typing import Any
 
 import pytest
 from msgspec import Struct
@@ -245,23 +245,6 @@ def test_skipping_the_entry_of_timers_drops_those_that_are_due() -> None:
     replica.machine.apply(encode_timer_entry(), 110, skipped=True)
     replica.advance(10)
     assert texts(replica) == ["next"]
-
-
-class Versioned(Struct):
-    state_version: ClassVar[int] = 2
-
-    @command
-    def plan(self, context: Context) -> None:
-        context.call_at(context.now, Versioned.new)
-
-    @command(since=2)
-    def new(self, context: Context) -> None: ...
-
-
-def test_a_timer_cannot_have_a_command_that_other_members_lack() -> None:
-    """Older programs have applied this entry, so it must not fail here and be taken back."""
-    with pytest.raises(StateFailed, match=r"does not exist in version 1.*context.version >= 2"):
-        Replica(Versioned(), version=1).propose(Versioned.plan())
 
 
 # --- refusals -----------------------------------------------------------------------------------

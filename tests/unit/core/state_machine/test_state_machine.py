@@ -1,7 +1,7 @@
 """A State behind bytes: commands are applied once, and errors of ``apply`` are results."""
 
 from asyncio import CancelledError
-from typing import Any, ClassVar
+from typing import Any
 
 import pytest
 from msgspec import Struct
@@ -177,45 +177,13 @@ def test_observers_hear_only_of_complete_entries() -> None:
 
 
 @pytest.mark.parametrize(
-    "command", [b"", b"\xc1", b"\x81\xa4type\xa6unknow", b"\x82\xa4type\xa3add\xa5newer" + DEEP]
+    "command", [b"\xc1", b"\x81\xa4type\xa6unknow", b"\x82\xa4type\xa3add\xa5newer" + DEEP]
 )
 def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
     data = encode_session_commands(SessionCommands("c", 1, 0, (command,)))
     for method in (counter().apply, counter().known_outcomes):
         with pytest.raises(UnsupportedVersion, match="cannot be read by this version of the state"):
             method(data)
-
-
-# --- versions -----------------------------------------------------------------------------------
-
-
-class Later(Struct, tag="later"):
-    state_version: ClassVar[int] = 3
-
-
-class Versioned(Struct):
-    """Returns the version in force."""
-
-    state_version: ClassVar[int] = 2
-
-    def apply(self, command: Add | Later, context: Context) -> int:
-        return context.version
-
-
-def test_a_version_that_the_state_does_not_know_is_an_error() -> None:
-    machine = StateMachine(Versioned())
-    with pytest.raises(UnsupportedVersion, match=r"uses version 3.*knows only version 2"):
-        machine.use_version(3)
-    with pytest.raises(UnsupportedVersion, match="update this member"):
-        machine.restore(machine.snapshot(), version=3)
-
-
-def test_a_command_says_which_version_it_needs() -> None:
-    assert counter().version_needed_by(Later()) == 0, "its state has no versions"
-    machine = StateMachine(Versioned())
-    assert machine.version_needed_by(Add(1)) == 0
-    with pytest.raises(TypeError, match="Later needs state_version 3, but that of Versioned is 2"):
-        machine.version_needed_by(Later())
 
 
 # --- encoding -----------------------------------------------------------------------------------

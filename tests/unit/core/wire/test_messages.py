@@ -30,7 +30,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
         AppendEntries(3, 6, 2, 5, (Entry(7, 3, NOOP, b""), Entry(8, 3, 1, b"x"))),
         [3, 3, 6, 2, 5, [[7, 3, 0, b"", 0], [8, 3, 1, b"x", 0]], 0, False, []],
     ),
-    (Forward((ForwardedProposal(11, b"x"),)), [5, [[11, b"x", 0]]]),
+    (Forward((ForwardedProposal(11, b"x"),)), [5, [[11, b"x"]]]),
     (
         ForwardReply(3, 8, (Answer(11, APPLIED, b"r"), Answer(12, NOT_LEADER))),
         [6, 3, 8, [[11, 0, b"r"], [12, 2, b""]]],

@@ -5,13 +5,15 @@ import threading
 from math import inf
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.statuses import make_status
 from wraft.cli import main
 from wraft.core._observability.fault_tolerance import describe_fault_tolerance
-from wraft.core.status import PeerStatus
+from wraft.core.status import PeerStatus, StateStatus
 from wraft.node._cli.status import exit_code_of_status, format_report, is_complete
 from wraft.node._errors import ExitCode
 from wraft.node._member.requests import Report
@@ -77,6 +79,18 @@ def test_wait_ends_with_its_timeout_at_a_frozen_member(
     assert (code, "is frozen" in capsys.readouterr().err) == (ExitCode.NOT_RUNNING, True)
 
 
+def test_wait_fails_at_its_first_check_if_the_member_cannot_apply_the_log(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    status = replace(make_status(), state=StateStatus(error="the State was edited"))
+    monkeypatch.setattr("wraft.node._cli.status.find_member", Mock())
+    monkeypatch.setattr(
+        "wraft.node._cli.status.call_member", Mock(side_effect=[Mock(status=status)])
+    )
+    assert main(["wait"]) == ExitCode.FAILED
+    assert "the State was edited" in capsys.readouterr().err
+
+
 # --- The table that `wraft status` prints --------------------------------------------------------
 
 
@@ -114,6 +128,15 @@ def test_without_a_majority_the_status_says_what_an_operator_can_do() -> None:
     assert "Start b, c again." in text
     assert "run `wraft force-new-cluster`" in text
     assert "force-new-cluster" not in printed({"leader": None, "connected": ("b",)})
+
+
+def test_the_members_that_block_an_update_are_named() -> None:
+    text = printed({"release": 1, "releases": {"a": 2, "b": 2, "c": 1}, "blocking_members": ("c",)})
+    assert "1 is in use; release 2 is waiting until these members run it or are removed: c" in text
+
+
+def test_a_migration_that_failed_at_the_switch_is_shown_with_its_remedy() -> None:
+    assert "it failed. Correct `migrate`" in printed({"migration_error": "it failed"})
 
 
 def test_changes_and_problems_are_shown() -> None:

@@ -38,7 +38,7 @@ EVENTS: list[tuple[Any, str]] = [
     (events.MemberRecovering("b"), "b may have lost its newest records"),
     (events.MemberRecovered("b"), "b has recovered and votes again"),
     (events.OtherClusterFound("b", "c2", 3, 9), "b is in another cluster, c2, with 3 voters"),
-    (events.StateVersionRaised(2), "the cluster uses version 2 of the state"),
+    (events.ReleaseActivated(2), "the cluster has switched to release 2"),
     (events.MemberOutdated("a", "old"), "a applies no more entries until it is updated: old. It"),
     (events.MemberOutdated("b", ""), "b applies no more entries until it is updated. It still"),
     (events.Halted("the disk is full"), "this member has stopped: the disk is full"),

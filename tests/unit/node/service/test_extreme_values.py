@@ -264,7 +264,7 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
         m.FetchLog(commit),
         m.FetchReply(term, last, last_term, commit, m.FetchLog(last), last_term),
         m.StateRequest(1, 0, 0),
-        m.StateChunk(1, commit, 0, 5, 0, b"chunk"),
+        m.StateChunk(1, commit, 5, 0, b"chunk"),
         m.DigestRequest(term, 1000, commit),
         m.DigestReply(term, 1000, bytes(16), commit, warns=False),
         m.DigestVerdict(term, 1000, (raft.node_id,), (STRANGER,), commit),

@@ -150,7 +150,7 @@ class Lease:
 
 async def _wait_at_member(node: Node[Coordination], claim_id: str) -> Progress:
     """The equivalent of `Client.watch` for a member in this program."""
-    await node.read(lambda _: None)  # Until it has caught up, the claim would seem to be gone.
+    await node.admin.confirm_leader()  # Until it has caught up, the claim would seem to be gone.
     changed = asyncio.Event()
 
     def on_state() -> None:

@@ -45,7 +45,7 @@ class Admin:
         config: Config,
         started: Callable[[], Driver],
         running_loop: Callable[[], asyncio.AbstractEventLoop],
-        read: Callable[..., Awaitable[bytes]],
+        read: Callable[..., Awaitable[object]],
     ) -> None:
         self._config = config
         self._read = read
@@ -264,8 +264,8 @@ class Admin:
 
         Members also do this automatically: see ``Config.snapshot_entries``.
 
-        :param accept_replay: if a member's replay differed (``Status.comparison``), make this
-            member's current state the cluster's. The earlier state is then lost
+        :param accept_replay: if this member's replay differed (``Status.comparison``), continue
+            with its current state, which the others may still outvote. The earlier state is lost
         :raises StateFailed: no snapshot was taken; the message says why
         :raises Stopped: this member is not running
         """
@@ -278,7 +278,7 @@ class Admin:
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Wait until a leader has reached a majority. Raises as ``Node.read`` does."""
-        await self._read(lambda _: b"", timeout=timeout)
+        await self._read(None, timeout=timeout)
 
     async def backup(self, *, timeout: float | None = None) -> bytes:  # noqa: ASYNC109 - it ends in an error, not a cancellation
         """Return a backup with every write that was acknowledged before this call.
@@ -289,12 +289,9 @@ class Admin:
 
         :raises StateFailed: the state cannot be saved; see ``Node.read`` for other errors
         """
-
-        def encode(_: object) -> bytes:
-            driver = self._started()
-            return encode_backup(driver.raft, driver.snapshot_of_state())
-
-        return await self._read(encode, timeout=timeout)
+        await self.confirm_leader(timeout=timeout)
+        driver = self._started()
+        return encode_backup(driver.raft, driver.snapshot_of_state())
 
     def export_json(self) -> bytes:
         """Return the fields of this member's state as JSON. It may be stale: see ``Node.read``.
@@ -330,7 +327,6 @@ class Admin:
             raise OperationRefused("this cluster still accepts commands: close it first")
         first = Configuration(
             cluster=cluster,
-            state_version=last.state_version,
             quota_bytes=last.quota_bytes,
             app=last.app,
             release=last.release,
@@ -391,7 +387,7 @@ class Admin:
             driver.require_running()
             raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
         if copy.index:
-            machine.restore(copy.data, copy.state_version)
+            machine.restore(copy.data)
         return copy.index, Contents(into, machine.timeline, dict(copy.metadata))
 
     async def _change(

@@ -109,14 +109,12 @@ class Context:
         "now",
         "sender",
         "timers",
-        "version",
     )
 
-    def __init__(  # noqa: PLR0917  (a keyword would slow down every command)
+    def __init__(
         self,
         sender: str = "",
         now: float = 0.0,
-        version: int = 0,
         seed: object = 0,
         first_timer: int = 1,
         is_owner: bool = False,  # noqa: FBT001, FBT002
@@ -131,8 +129,6 @@ class Context:
         prevents accidents, not attacks: any member can claim it (``Node.enqueue``)."""
         self.now: Final = now
         """When the leader appended the command, in seconds since 1970. It never decreases."""
-        self.version: Final = version
-        """The version of the state that the cluster uses at this command (``VersionedState``)."""
         self.timers: dict[int, tuple[float, Any, bool] | None] = {}
         """Each timer that this command has set (its time, its command, and whether the time is a
         duration), or None if cancelled."""

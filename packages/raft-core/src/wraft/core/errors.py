@@ -8,7 +8,6 @@ RaftError
 |-- Overloaded                 too many requests are pending; retry later
 |-- NoLeader                   no leader was found in time; nothing was done
 |-- OperationRefused           an administrative request was rejected
-|-- ClusterVersionTooLow       a member must be updated before the cluster accepts this command
 |-- CommandFailed              State.apply raised an exception for this command
 |   |-- Refused                the State refused the command, which is a normal outcome
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
@@ -31,8 +30,6 @@ RaftError
 |   `-- StorageFailed          the storage rejected a write, or the browser provides none
 `-- InvariantBroken            a bug in this package; the member stops
 """
-
-from collections.abc import Mapping
 
 
 class RaftError(Exception):
@@ -103,36 +100,6 @@ class OperationRefused(RaftError):
     The message says why. The voters and the leader are unchanged, although a membership change may
     leave behind new learners that did not catch up in time.
     """
-
-
-class ClusterVersionTooLow(RaftError):
-    """The leader rejected a command that some members could not apply. Update them first.
-
-    ``needed`` is the state version that the command requires, and ``version`` is the one that the
-    cluster uses. ``members`` maps each outdated member to the latest version that it supports.
-
-    The command may still be applied if an earlier attempt of the same call is in flight when the
-    cluster upgrades.
-    """
-
-    def __init__(self, needed: int, version: int, members: Mapping[str, int]) -> None:
-        self.needed = needed
-        self.version = version
-        self.members = {name: latest for name, latest in members.items() if latest < needed}
-        names = ", ".join(f"{name} (version {latest})" for name, latest in self.members.items())
-        if needed <= version:
-            advice = (
-                "the leader cannot read this command: update that member, and give new types of "
-                "commands a state_version"
-            )
-        elif names:
-            advice = f"update {names}"
-        else:
-            advice = "all members are updated: try again"
-        super().__init__(
-            f"the command needs version {needed} of the state, but the cluster uses version "
-            f"{version}: {advice}"
-        )
 
 
 class StateFailed(RaftError):

@@ -11,7 +11,7 @@ from msgspec import Struct
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.extensions.amnesia import known_recovering
 from wraft.core._consensus.extensions.lagging import lagging_members
-from wraft.core._consensus.extensions.state_versions import outdated_members
+from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.peer_headers import OtherCluster
@@ -111,10 +111,10 @@ class MemberRecovered(Struct, frozen=True):
     member: NodeId
 
 
-class StateVersionRaised(Struct, frozen=True):
-    """The cluster uses a newer version of the state (``interfaces.VersionedState``)."""
+class ReleaseActivated(Struct, frozen=True):
+    """The cluster has switched to a newer release of the State."""
 
-    version: int
+    number: int
 
 
 class MemberOutdated(Struct, frozen=True):
@@ -147,7 +147,7 @@ Event: TypeAlias = (
     | LaggingChanged
     | MemberRecovering
     | MemberRecovered
-    | StateVersionRaised
+    | ReleaseActivated
     | MemberOutdated
     | Halted
 )
@@ -169,7 +169,7 @@ class Changes:
         self._lagging: frozenset[NodeId] = frozenset()
         self._other_clusters: dict[NodeId, OtherCluster] = {}
         self._outdated: frozenset[NodeId] = frozenset()
-        self._version = driver.raft.configuration.state_version
+        self._release = driver.audit.configuration.release
         alone = driver.raft.amnesia.recovered_alone
         self._recovering = frozenset((driver.raft.node_id,)) if alone else frozenset()
         self._remember()
@@ -212,7 +212,7 @@ class Changes:
         events += self._find_lagging(raft)
         if raft.amnesia.recovering or raft.amnesia.recovering_members or self._recovering:
             events += self._find_recovering(raft)
-        events += self._find_versions(raft)
+        events += self._find_releases(raft)
         if self.driver.error is not None and error is None:
             events.append(Halted(self.driver.error))
         if events:
@@ -239,15 +239,17 @@ class Changes:
             *(MemberRecovered(member) for member in sorted(recovered)),
         ]
 
-    def _find_versions(self, raft: Raft) -> list[Event]:
-        # A peer's version is not enough: it may have been updated since its latest header.
-        able = (peer for peer, header in raft.headers.items() if header.can_apply)
-        outdated, before = outdated_members(raft).difference(able), self._outdated
-        version, version_before = raft.configuration.state_version, self._version
-        self._outdated, self._version = outdated, version
+    def _find_releases(self, raft: Raft) -> list[Event]:
+        outdated, before = outdated_members(raft), self._outdated
+        release, earlier = self.driver.audit.configuration.release, self._release
+        self._outdated, self._release = outdated, release
         error = self.driver.state_error or ""
         return [
-            *([StateVersionRaised(version)] if version > version_before else []),
+            *(
+                [ReleaseActivated(release.number)]
+                if release and earlier not in (None, release)
+                else []
+            ),
             *(
                 MemberOutdated(member, error if member == raft.node_id else "")
                 for member in sorted(outdated - before)

@@ -283,35 +283,6 @@ class HasApplyState(Protocol[Command_contra, Result_co]):
 
 
 @runtime_checkable
-class VersionedState(Protocol):
-    """A State whose code changes while its cluster runs (``docs/how_to/updates.md``).
-
-    Increase ``state_version`` whenever the commands, their behaviour or the snapshot format change.
-    The cluster uses the highest version that all members support, so an updated member must behave
-    like the older ones until they are updated too. ``Context.version`` is the version in effect for
-    a command, and is the same on every member.
-
-    Declare the version that introduces a command with ``@command(since=2)`` or, on a command type,
-    with ``state_version: ClassVar[int] = 2`` (or a property). Until the cluster reaches that
-    version, ``Node.propose`` rejects the command with ``ClusterVersionTooLow``.
-
-    An older snapshot may lack fields that have defaults. For any other change to the fields, define
-    a deterministic static method ``migrate(data, version)``. It receives the stored fields as
-    builtins and the ``state_version`` of the program that stored them, and returns them in the
-    current format. A field that is still unknown or missing is an error.
-
-    Each member runs ``migrate`` when it restarts, so it may change only the form of the data. To
-    change values, define a deterministic method ``on_upgrade(self, version)``. All members call it
-    at the same entry, when the cluster switches to that version.
-    """
-
-    @property
-    def state_version(self) -> int:
-        """The latest version that this code can apply. Define it as a ``ClassVar[int]``."""
-        ...
-
-
-@runtime_checkable
 class ForcedState(Protocol):
     """A State that is notified when its cluster is recovered from a backup or a survivor.
 
@@ -394,7 +365,7 @@ State: TypeAlias = ApplyState[Any, Any] | Struct | _Dataclass | SnapshotState
 """The replicated state machine: an object with ``@command`` methods, or with ``apply``.
 
 Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must also
-be a ``SnapshotState``. To change its code while a cluster runs, make it a ``VersionedState``.
+be a ``SnapshotState``. To change its code while a cluster runs, see ``docs/how_to/updates.md``.
 """
 
 S_co = TypeVar("S_co", bound=State, covariant=True)

@@ -301,8 +301,8 @@ def _entry_to_skip(restored: Restored, index: Index) -> Entry:
     entry = restored.entries[index - restored.base_index - 1]
     if entry.kind not in (COMMAND, SKIPPED):
         raise OperationRefused(
-            f"entry {index} of member {member} has no commands: check the number. If it raises the "
-            "version of the state, start the program that has that version"
+            f"entry {index} of member {member} has no commands: check the number. If it switches "
+            "to another release, start the program that has that release"
         )
     return entry
 
@@ -378,7 +378,6 @@ async def restore_backup(
         # Clients compare only the first part, so they keep working with the restored cluster.
         cluster=f"{old.cluster.partition('/')[0]}/{token_hex(4)}",
         target_size=old.target_size,
-        state_version=old.state_version,
         quota_bytes=old.quota_bytes,
         awaits_voters=_has_others(old),
         app=old.app,

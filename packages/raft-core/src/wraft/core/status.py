@@ -5,7 +5,11 @@ from msgspec.structs import replace
 
 from wraft.core._consensus.extensions.amnesia import known_recovering
 from wraft.core._consensus.extensions.lagging import lagging_members
-from wraft.core._consensus.extensions.state_versions import members_versions, outdated_members
+from wraft.core._consensus.extensions.releases import (
+    blocking_members,
+    members_releases,
+    outdated_members,
+)
 from wraft.core._consensus.membership.automatic import priority_of
 from wraft.core._consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core._consensus.membership.other_clusters import own_header
@@ -132,12 +136,16 @@ class RecoveryStatus(Struct, frozen=True, kw_only=True):
 
 
 class StateStatus(Struct, frozen=True, kw_only=True):
-    """The versions of the State, and whether the members can apply the log."""
+    """The releases of the State, and whether the members can apply the log."""
 
-    version: int = 0
-    """The version of the state that the cluster uses (``interfaces.VersionedState``)."""
-    versions: dict[NodeId, int] = {}
-    """The latest version that each member can apply, or 0 if unknown."""
+    release: int = 0
+    """The number of the release that the cluster uses, or 0 if its code is not checked."""
+    releases: dict[NodeId, int] = {}
+    """The number of each member's own release, or 0 if unknown."""
+    blocking_members: tuple[NodeId, ...] = ()
+    """The members that a newer release is waiting for, because they lack it or are disconnected."""
+    migration_error: str | None = None
+    """Why ``migrate`` failed at the switch, if it did. The earlier code then stays active."""
     error: str | None = None
     """Why this member has stopped applying entries, or how its replay differed; or None. While
     this is set, the member serves no reads, but still stores entries and votes."""
@@ -224,6 +232,7 @@ def status_of_member(driver: Driver) -> Status:
             status.state,
             error=driver.state_error,
             missing_release=machine.missing_release,
+            migration_error=machine.migration_error,
             stuck_entry=machine.stuck_entry,
             unstorable=machine.unstorable,
             undone_change=None if machine.mirror is None else machine.mirror.undone,
@@ -284,8 +293,9 @@ def status_of(raft: Raft, error: str | None) -> Status:
             progress=_progress(raft),
         ),
         state=StateStatus(
-            version=configuration.state_version,
-            versions=members_versions(raft),
+            release=configuration.release.number if configuration.release else 0,
+            releases=members_releases(raft),
+            blocking_members=blocking_members(raft),
             outdated_members=tuple(sorted(outdated_members(raft))),
         ),
         recovery=RecoveryStatus(

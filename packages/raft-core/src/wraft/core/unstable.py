@@ -78,7 +78,7 @@ if TYPE_CHECKING:
         KeeperState,
         is_removed,
     )
-    from wraft.core._node import active_state, finish, latest_entries, run_query
+    from wraft.core._node import active_state, cluster_release, finish, latest_entries, run_query
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._releasing import ReleaseError
     from wraft.core._releasing.folder import discard_releases, discarded_in, write_files
@@ -125,7 +125,7 @@ else:
             "MAX_FETCH_BYTES",
             "is_removed",
         ],
-        "_node": ["active_state", "finish", "latest_entries", "run_query"],
+        "_node": ["active_state", "cluster_release", "finish", "latest_entries", "run_query"],
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_releasing": ["ReleaseError"],
         "_releasing.folder": ["discard_releases", "discarded_in", "write_files"],

@@ -126,7 +126,8 @@ def _metrics_of_status(status: Status) -> Iterator[Metric]:
             len(status.recovery.recovering_members),
         ),
         ("other_clusters", "Connected peers of another cluster.", len(status.peers.other_clusters)),
-        ("state_version", "The version of the state in use.", status.state.version),
+        ("release", "The release of the State in use.", status.state.release),
+        ("blocking_members", "Members that an update awaits.", len(status.state.blocking_members)),
         ("outdated", "1 if this member's state is unusable.", int(status.state.error is not None)),
         ("outdated_members", "Known outdated members.", len(status.state.outdated_members)),
         ("agreed_index", "The last entry after which states agreed.", comparison.agreed_index),
@@ -238,7 +239,7 @@ async def _why_not_ready(node: Node[Any]) -> str | None:
     if status.node_id in status.peers.lagging_members:
         return "this member is lagging"
     try:
-        await node.read(lambda _: None, timeout=READY_TIMEOUT)
+        await node.admin.confirm_leader(timeout=READY_TIMEOUT)
     except RaftError as error:  # Its message may quote the State's data.
         return f"a linearizable read failed with {type(error).__name__}: see the log"
     return None

@@ -5,16 +5,17 @@ import pytest
 from tests.unit.core.support import Member, request_vote
 from wraft.core._consensus.effects import Bootstrap, HeaderReceived, PeersChanged
 from wraft.core._consensus.membership.bootstrap import why_refused
+from wraft.core._types import Release
 from wraft.core._wire.messages import Header
 
 
-def test_the_cluster_begins_with_a_version_that_all_can_apply() -> None:
+def test_the_cluster_begins_with_the_release_of_its_first_member() -> None:
     member = Member(configuration=None)
-    member.raft.versions.own = 3
-    member.step(PeersChanged(frozenset("b")), HeaderReceived("b", Header(state_version=2)))
+    member.raft.code.release = Release(3, "c")
+    member.step(PeersChanged(frozenset("b")), HeaderReceived("b", Header(release=2)))
     member.slow = True
     member.step(Bootstrap("c1"))
-    assert member.raft.configuration.state_version == 2
+    assert member.raft.configuration.release == Release(3, "c")
 
 
 def test_a_member_of_a_cluster_starts_no_other_one() -> None:

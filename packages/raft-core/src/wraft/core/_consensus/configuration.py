@@ -41,7 +41,6 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - ``change``: the name of the last change that a client requested.
     - ``cluster``: the cluster id, chosen at bootstrap; "" until the member has a configuration.
     - ``survivor``: the member and time of the forced recovery that began this ``generation``.
-    - ``state_version``: the state version that every member supports.
     - ``chosen``: the members whose roles a client has set, newest last. The leader does not change
       these roles automatically (``membership.automatic``).
     - ``forced_at``: when this generation began (``interfaces.ForcedState``).
@@ -50,7 +49,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     - ``app``: the name of the State of the member that bootstrapped the cluster.
     - ``metadata``: sorted pairs of name and value (``Admin.set_metadata``).
     - ``by``, ``via``: who requested this entry, and through which member; "" if it was automatic.
-    - ``release``: the release that applies subsequent commands (``extensions.state_versions``).
+    - ``release``: the release that applies subsequent commands (``extensions.releases``).
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -63,9 +62,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     cluster: Name = ""
     generation: Count = 0
     survivor: Name = ""
-    state_version: Count = 0
-    chosen: tuple[NodeId, ...] = ()
     forced_at: Count = 0
+    chosen: tuple[NodeId, ...] = ()
     quota_bytes: Count = DEFAULT_QUOTA
     awaits_voters: bool = False
     app: Name = ""

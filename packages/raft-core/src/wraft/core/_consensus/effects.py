@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.log import Snapshot
-from wraft.core._types import Entry, Index, NodeId, RequestId, Role, Term, WriteId
+from wraft.core._types import Entry, Index, NodeId, Release, RequestId, Role, Term, WriteId
 from wraft.core._wire.messages import Answer, Header, LogSurvey, Message, Operation, OperationReply
 from wraft.core._wire.records import Incarnation
 
@@ -25,13 +25,11 @@ class Received(Struct, frozen=True):
 class Proposed(Struct, frozen=True):
     """A client of this member proposes a command, of at most ``MAX_PROPOSAL_BYTES``.
 
-    ``request`` identifies it in ``Output.resolved`` or ``Output.answers``. ``state_version`` has
-    the same meaning as in a ``ForwardedProposal``.
+    ``request`` identifies it in ``Output.resolved`` or ``Output.answers``.
     """
 
     request: RequestId
     data: bytes
-    state_version: int = 0
 
 
 class ReadRequested(Struct, frozen=True):
@@ -66,8 +64,15 @@ class Applied(Struct, frozen=True):
     answers: tuple[tuple[NodeId, Answer], ...]
 
 
+class UpgradeOffered(Struct, frozen=True):
+    """This member has migrated a copy of its state to its own release, ``new``."""
+
+    old: Release
+    new: Release
+
+
 class ApplyFailed(Struct, frozen=True):
-    """The state cannot apply an entry or a snapshot (``extensions.state_versions``).
+    """The state cannot apply an entry or a snapshot (``extensions.releases``).
 
     It reflects all entries up to ``applied_index`` (0 if unknown), and gets no more until a
     restart.
@@ -133,6 +138,7 @@ Input: TypeAlias = (
     | Persisted
     | Applied
     | ApplyFailed
+    | UpgradeOffered
     | SnapshotTaken
     | PeersChanged
     | HeaderReceived

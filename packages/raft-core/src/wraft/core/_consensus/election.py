@@ -8,7 +8,7 @@ pre-vote for it, and a candidate that has timed out still counts late votes.
 from math import inf
 
 from wraft.core._consensus import leader
-from wraft.core._consensus.extensions import amnesia, keepers, state_versions
+from wraft.core._consensus.extensions import amnesia, keepers, releases
 from wraft.core._consensus.quorum import Vote, vote_result
 from wraft.core._consensus.state import Candidacy, RaftState
 from wraft.core._types import NodeId, Role
@@ -28,7 +28,7 @@ def campaigns(raft: RaftState) -> bool:
         return False
     if configuration.keepers and raft.node_id not in configuration.all_voters:
         return keepers.may_lead(raft)
-    if not amnesia.may_vote(raft) or not state_versions.may_campaign(raft):
+    if not amnesia.may_vote(raft) or not releases.may_campaign(raft):
         return False
     if raft.node_id in configuration.all_voters:
         return True
@@ -41,7 +41,7 @@ def campaigns(raft: RaftState) -> bool:
 def on_election_timeout(raft: RaftState, *, pre_vote: bool = True) -> None:
     """Start an election, because the election timeout has elapsed without word from a leader."""
     if campaigns(raft):
-        if not state_versions.lets_others_campaign(raft):
+        if not releases.lets_others_campaign(raft):
             campaign(raft, pre_vote=pre_vote)
     elif raft.leader is not None:
         # A member that cannot campaign must still notice that the leader is gone.
@@ -92,7 +92,7 @@ def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> Non
     """Start an election without a pre-vote, at the request of the current leader."""
     if sender != raft.leader or raft.role is not Role.FOLLOWER:
         return
-    if campaigns(raft) and state_versions.may_lead(raft, raft.node_id):
+    if campaigns(raft) and releases.may_lead(raft, raft.node_id):
         raft.become_candidate()
         _request_votes(raft, pre=False, transfer=True)
 

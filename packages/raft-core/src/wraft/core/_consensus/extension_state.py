@@ -104,16 +104,20 @@ class Lagging(Struct):
     """The time and the commit index of a leader's latest heartbeats."""
 
 
-class Versions(Struct):
+class Code(Struct):
     """What this member's program can apply."""
 
-    own: int
-    """The latest version of the state that it knows."""
-    releases: tuple[Release, ...] = ()
-    """The releases that it can run. The last is its own."""
+    release: Release | None = None
+    """Its own release, or None if its code is not checked."""
+    upgrade: tuple[Release, Release] | None = None
+    """An earlier release whose state it has migrated, and its own."""
     can_apply: bool = True
     has_waited: bool = False
     """It cannot apply the log, and has waited an election timeout for another member to win."""
+
+    @property
+    def release_number(self) -> int:
+        return self.release.number if self.release else 0
 
 
 class ResponseTime:

@@ -14,7 +14,6 @@ from wraft.core._wire.messages import (
     APPLIED,
     FAILED,
     NOT_LEADER,
-    TOO_NEW,
     Answer,
     AppendEntries,
     AppendReply,
@@ -24,7 +23,7 @@ from wraft.core._wire.messages import (
     batches,
 )
 
-_FINAL: Final = (APPLIED, FAILED, TOO_NEW)
+_FINAL: Final = (APPLIED, FAILED)
 
 
 def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> None:
@@ -141,10 +140,7 @@ def forward_proposals(raft: RaftState, proposals: Sequence[Proposed]) -> None:
     if raft.leader is None:
         raft.answers.extend(Answer(proposal.request, NOT_LEADER) for proposal in proposals)
         return
-    forwarded = [
-        ForwardedProposal(proposal.request, proposal.data, proposal.state_version)
-        for proposal in proposals
-    ]
+    forwarded = [ForwardedProposal(proposal.request, proposal.data) for proposal in proposals]
     for batch in batches(forwarded, raft.config.max_append_bytes):
         raft.send((raft.leader,), Forward(batch))
 

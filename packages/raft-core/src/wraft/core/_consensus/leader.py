@@ -12,7 +12,6 @@ from wraft.core._consensus.extensions import (
     idle_heartbeats,
     keepers,
     lagging,
-    state_versions,
     thrifty,
 )
 from wraft.core._consensus.membership import bootstrap, changes, removal
@@ -131,9 +130,9 @@ def on_proposals(
 ) -> None:
     """Append proposals from the member ``origin`` ("" for this member), ignoring duplicates.
 
-    A proposal is rejected if it is too large, would exceed the limit on uncommitted bytes, or is
-    too new for some member. All are rejected during a leadership transfer (or the successor might
-    never catch up), while a new cluster awaits its voters, and in a closed cluster.
+    A proposal is rejected if it is too large, or would exceed the limit on uncommitted bytes. All
+    are rejected during a leadership transfer (or the successor might never catch up), while a new
+    cluster awaits its voters, and in a closed cluster.
     """
     configuration = raft.configuration
     if (
@@ -148,11 +147,7 @@ def on_proposals(
         proposer, size = (origin, proposal.request), len(proposal.data)
         if proposer in leadership.proposed:
             continue
-        if proposal.state_version > configuration.state_version:
-            rejected.append(state_versions.refuse_too_new(raft, proposal.request))
-        elif (
-            leadership.uncommitted_bytes + size > MAX_UNCOMMITTED_BYTES or size > MAX_PROPOSAL_BYTES
-        ):
+        if leadership.uncommitted_bytes + size > MAX_UNCOMMITTED_BYTES or size > MAX_PROPOSAL_BYTES:
             rejected.append(Answer(proposal.request, OVERLOADED))
         else:
             log.append((Entry(log.last_index + 1, raft.term, COMMAND, proposal.data, raft.time),))

@@ -274,8 +274,6 @@ class Restored(Struct):
     record_bytes: int = 0
     """The size of all records after the checkpoint."""
     checkpoint_bytes: int = 0
-    evidence: Index = 0
-    """The last entry up to which the state in the snapshot is confirmed."""
     digest: DigestRecord | None = None
     """The latest digest of an entry after the snapshot."""
     incarnation: Incarnation = Incarnation()

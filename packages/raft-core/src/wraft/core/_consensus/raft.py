@@ -40,10 +40,10 @@ from wraft.core._consensus.effects import (
     SnapshotTaken,
     StepDown,
     Unreachable,
+    UpgradeOffered,
     Write,
 )
-from wraft.core._consensus.extension_state import Versions
-from wraft.core._consensus.extensions import amnesia, clones, keepers, state_versions
+from wraft.core._consensus.extensions import amnesia, clones, keepers, releases
 from wraft.core._consensus.log import Restored
 from wraft.core._consensus.membership import bootstrap, changes, removal
 from wraft.core._consensus.state import RaftState
@@ -52,7 +52,6 @@ from wraft.core._types import (
     LEADER,
     Index,
     NodeId,
-    Release,
     Role,
     Time,
     generation_of,
@@ -98,8 +97,6 @@ class Raft(RaftState):
     :param restored: the contents of the journal, see ``_journal.records.restore``
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
-    :param state_version: the latest version of the replicated state that this member can apply
-    :param releases: the releases of its app that it can run
     :param app: the name of its app
     """
 
@@ -110,12 +107,9 @@ class Raft(RaftState):
         *,
         rng: Random,
         now: float,
-        state_version: int = 0,
-        releases: tuple[Release, ...] = (),
         app: str = "",
     ) -> None:
-        versions = Versions(state_version, releases)
-        super().__init__(config, restored, rng=rng, now=now, app=app, versions=versions)
+        super().__init__(config, restored, rng=rng, now=now, app=app)
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
@@ -139,8 +133,6 @@ class Raft(RaftState):
                 _on_persisted(self, item)
             else:
                 _on_other_input(self, item)
-        if proposals and len(self.versions.releases) > 1:
-            proposals = state_versions.defer_until_upgrade(self, proposals)
         leadership = self.leadership
         if leadership is not None:
             if proposals:
@@ -339,6 +331,7 @@ def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
     raft.connected_since = {peer: since.get(peer, raft.now) for peer in item.connected}
     known = item.connected | raft.configuration.members
     raft.headers = {peer: header for peer, header in raft.headers.items() if peer in known}
+    releases.forget_offers(raft)
     raft.reconsider_members()
 
 
@@ -355,7 +348,8 @@ def _on_step_down(raft: RaftState, _item: StepDown) -> None:
 
 INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     Applied: leader.on_applied,
-    ApplyFailed: state_versions.on_apply_failed,
+    ApplyFailed: releases.on_apply_failed,
+    UpgradeOffered: releases.on_upgrade_offered,
     SnapshotTaken: snapshots.on_snapshot_taken,
     ReadRequested: lambda raft, item: reads.on_read(raft, "", item.request),
     OperationRequested: _on_operation_requested,
@@ -493,7 +487,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
 
 def _take_applicable(raft: RaftState, out: Output) -> None:
     """Add the entries to apply: those that are both committed and durable on this member."""
-    if not raft.versions.can_apply:
+    if not raft.code.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
         out.install, raft.is_routine = raft.snapshot, False

@@ -17,11 +17,11 @@ from wraft.core._consensus.configuration import Configuration, decode_configurat
 from wraft.core._consensus.effects import Send
 from wraft.core._consensus.extension_state import (
     Amnesia,
+    Code,
     FastQuorum,
     Idleness,
     Keepers,
     Lagging,
-    Versions,
 )
 from wraft.core._consensus.log import (
     EncodedSnapshot,
@@ -69,15 +69,56 @@ class RaftState:
 
     # CPython's fast attribute access needs either slots or fewer than 30 attributes.
     __slots__ = (
-        "accepted_round", "accepted_upto", "amnesia", "answers", "app", "applied_index",
-        "candidacy", "commit_index", "config", "configuration",
-        "configuration_index", "configurations", "confirmed_reads", "connected", "connected_since",
-        "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
-        "is_routine", "keepers", "lagging", "leader", "leader_heard", "leadership", "log",
-        "log_summaries", "node_id", "now", "pending_writes", "removal_notice_since", "removed",
-        "removed_by_recovery", "replies", "reported", "rng", "role", "sends", "snapshot",
-        "survivor", "term", "time", "tombstones", "uncommitted_configuration", "unreadable_digest",
-        "versions", "voted_for", "wants_snapshot",
+        "accepted_round",
+        "accepted_upto",
+        "amnesia",
+        "answers",
+        "app",
+        "applied_index",
+        "candidacy",
+        "code",
+        "commit_index",
+        "config",
+        "configuration",
+        "configuration_index",
+        "configurations",
+        "confirmed_reads",
+        "connected",
+        "connected_since",
+        "election_deadline",
+        "encoded_snapshot",
+        "headers",
+        "idleness",
+        "incoming",
+        "incompatible",
+        "is_routine",
+        "keepers",
+        "lagging",
+        "leader",
+        "leader_heard",
+        "leadership",
+        "log",
+        "log_summaries",
+        "node_id",
+        "now",
+        "pending_writes",
+        "removal_notice_since",
+        "removed",
+        "removed_by_recovery",
+        "replies",
+        "reported",
+        "rng",
+        "role",
+        "sends",
+        "snapshot",
+        "survivor",
+        "term",
+        "time",
+        "tombstones",
+        "uncommitted_configuration",
+        "unreadable_digest",
+        "voted_for",
+        "wants_snapshot",
     )  # fmt: skip
 
     def __init__(  # noqa: PLR0915 - all of the state, in one place
@@ -88,7 +129,6 @@ class RaftState:
         rng: Random,
         now: float,
         app: str,
-        versions: Versions,
     ) -> None:
         self.config = config
         self.rng = rng
@@ -168,7 +208,7 @@ class RaftState:
         self.idleness = Idleness()
         self.keepers = Keepers()
         self.lagging = Lagging()
-        self.versions = versions
+        self.code = Code()
 
         # The election timer.
         self.leader_heard = -inf
@@ -282,7 +322,7 @@ class RaftState:
         self.log_summaries.clear()
         self.keepers.poll = None
         self.keepers.downloads.clear()
-        self.versions.has_waited = False
+        self.code.has_waited = False
 
     def vote_for(self, candidate: NodeId) -> None:
         """Vote in the current term, and reset the election timer."""
@@ -388,7 +428,7 @@ class RaftState:
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index
         # The snapshot may skip past an entry that the state could not apply.
-        self.versions.can_apply = True
+        self.code.can_apply = True
         self.accepted_upto = max(self.accepted_upto or 0, snapshot.index)
         self.pending_writes.install()
 

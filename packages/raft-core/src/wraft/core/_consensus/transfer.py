@@ -6,7 +6,7 @@ successor has not won within an election timeout plus the time for its writes, t
 Lost or delayed messages are harmless, because the successor needs votes like any other candidate.
 """
 
-from wraft.core._consensus.extensions import keepers, state_versions
+from wraft.core._consensus.extensions import keepers, releases
 from wraft.core._consensus.state import Leadership, LeadershipTransfer, RaftState
 from wraft.core._types import NodeId
 from wraft.core._wire.messages import (
@@ -39,7 +39,7 @@ def on_request(
         _reply(raft, origin, request, REFUSED, "no other voter is connected")
     elif target not in raft.configuration.electable:
         _reply(raft, origin, request, REFUSED, f"{target} is not a voter")
-    elif not state_versions.may_lead(raft, target):
+    elif not releases.may_lead(raft, target):
         reason = f"{target} cannot apply the log: update it first"
         _reply(raft, origin, request, REFUSED, reason)
     else:
@@ -57,7 +57,7 @@ def should_hand_over(raft: RaftState) -> bool:
     configuration = raft.configuration
     if configuration.keepers:
         return not keepers.may_lead(raft)
-    return raft.node_id not in configuration.voters or not raft.versions.can_apply
+    return raft.node_id not in configuration.voters or not raft.code.can_apply
 
 
 def hand_over(raft: RaftState, leadership: Leadership) -> None:
@@ -70,7 +70,7 @@ def hand_over(raft: RaftState, leadership: Leadership) -> None:
     target = best_successor(raft, leadership)
     if target is not None:
         _start(raft, leadership, target, "", None)
-    elif raft.versions.can_apply or not state_versions.sees_able_member(raft):
+    elif raft.code.can_apply or not releases.sees_able_member(raft):
         raft.become_follower(raft.term, None)
 
 
@@ -94,7 +94,7 @@ def advance(
     progress = leadership.progress.get(transfer.target)
     if progress is None or transfer.target not in raft.configuration.electable:
         _abort(raft, leadership, transfer, "it is no longer a voter")
-    elif not state_versions.may_lead(raft, transfer.target):
+    elif not releases.may_lead(raft, transfer.target):
         _abort(raft, leadership, transfer, "it cannot apply the log")
     elif raft.now >= transfer.deadline:
         _abort(raft, leadership, transfer, "it was not elected in time")
@@ -112,7 +112,7 @@ def _abort(raft: RaftState, leadership: Leadership, transfer: LeadershipTransfer
     if request is not None:
         reason = f"{transfer.target} did not become leader: {why}"
         _reply(raft, transfer.origin, request, REFUSED, reason)
-    elif should_hand_over(raft) and state_versions.may_lead(raft, transfer.target):
+    elif should_hand_over(raft) and releases.may_lead(raft, transfer.target):
         raft.become_follower(raft.term, None)
 
 
@@ -135,7 +135,7 @@ def best_successor(raft: RaftState, leadership: Leadership) -> NodeId | None:
         if peer in raft.configuration.electable
         and peer in raft.connected
         and peer not in raft.amnesia.recovering_members
-        and state_versions.may_lead(raft, peer)
+        and releases.may_lead(raft, peer)
         and progress.match_index >= raft.commit_index
     ]
     return max(candidates)[2] if candidates else None

@@ -97,7 +97,7 @@ class Applier(Struct, frozen=True):
                 for request, outcome in enumerate(outcomes, first):
                     if outcome.status != EXPIRED:
                         remote.append((origin, Answer(request, outcome.status, outcome.data)))
-        if remote:
+        if remote and not machine.replay_error:  # Otherwise proposers compute their own results.
             self.put(Applied(tuple(remote)))
 
     def prepare_switch(self, raft: RaftState) -> None:

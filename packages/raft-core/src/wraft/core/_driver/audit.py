@@ -24,7 +24,7 @@ _PHRASES: Final = {
     "removed": "removed {}",
     "chosen": "fixed the role of {}",
     "target_size": "set the target size to {}",
-    "state_version": "raised the version of the state to {}",
+    "release": "switched to release {}",
     "quota_bytes": "set the quota to {} bytes",
     "created": "created {}",
     "changed": "changed {}",
@@ -102,9 +102,11 @@ def _changes(before: Configuration, after: Configuration) -> _Changes:
     if after.generation != before.generation:
         changes["forced"] = after.generation
     changes |= {kind: sorted(names) for kind, names in _names(before, after) if names}
-    for setting in ("target_size", "state_version", "quota_bytes"):
+    for setting in ("target_size", "quota_bytes"):
         if getattr(after, setting) != getattr(before, setting):
             changes[setting] = getattr(after, setting)
+    if before.release and after.release and after.release != before.release:
+        changes["release"] = after.release.number
     return changes
 
 

@@ -270,9 +270,12 @@ class DurableQueue(Timed):
     def _version_for(self, command: bytes) -> int:
         """Prefer the cluster's version, in which a command need not wait for a switch."""
         converter, active = self._machine.own.converter, self._machine.active_version
-        if self._config.switch_immediately or not converter.are_unchanged_since(active, [command]):
+        is_waiting = active < converter.version and not self._config.switch_immediately
+        if not is_waiting or not converter.are_unchanged_since(active, [command]):
             return converter.version
-        return min(active, converter.version)
+        # After a rollback, it must not overtake a command that the earlier program cannot read.
+        pending = (one.record.version for one in self.commands.values() if one.error is None)
+        return max([active, *pending])
 
     def _store_proposed_at(self, batch: Sequence[QueuedCommand]) -> bool:
         """Persist ``proposed_at`` before a batch's first attempt. Return whether it succeeded."""

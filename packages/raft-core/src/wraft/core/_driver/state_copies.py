@@ -176,7 +176,5 @@ class StateCopies(Timed):
                     _log.exception("member %s cannot copy its state for a peer", self._raft.node_id)
             else:
                 then = configuration_at(self._raft, index)
-                return StateChunk(
-                    request.request, index, machine.version, len(data), 0, data, then.metadata
-                )
-        return StateChunk(request.request, 0, 0, 0, 0, b"")
+                return StateChunk(request.request, index, len(data), 0, data, then.metadata)
+        return StateChunk(request.request, 0, 0, 0, b"")

@@ -6,7 +6,7 @@ from typing import Any, Generic, ParamSpec
 
 from wraft.core._checks import check_type
 from wraft.core._consensus.extensions.lagging import lagging_members
-from wraft.core._consensus.extensions.state_versions import outdated_members
+from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._driver.driver import Driver
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import Index, NodeId

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import decimal
 import inspect
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
 from functools import cached_property, partial, update_wrapper
 from secrets import randbelow
 from types import NoneType
@@ -34,6 +34,7 @@ from msgspec.structs import asdict, astuple
 
 from wraft.core._context import Context
 from wraft.core._state_machine.copying import copy_of
+from wraft.core._state_machine.sources import remember_sources
 from wraft.core._state_machine.values import find_difference, is_exact_number, is_hashable
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState, Refused
@@ -124,8 +125,6 @@ class Method(Generic[P, R]):
         _UNBOUND.add((function.__module__, function.__qualname__))
         self._title = function.__qualname__.rpartition("<locals>.")[2]
         self._owner: type | None = None
-        self._namespace: dict[str, object] = {}
-        """More attributes for the class of its calls."""
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
             raise self._invalid("must be a plain function, without async or yield")
         parameters = list(inspect.signature(function, **_FORWARD_REFERENCES).parameters.values())[
@@ -140,8 +139,6 @@ class Method(Generic[P, R]):
         for parameter in parameters:
             if parameter.kind not in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
                 raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
-            if parameter.name == "state_version":
-                raise self._invalid("cannot take state_version: give it another name")
         self._ids = {one.name: n for n, one in enumerate(parameters) if one.default is NEW_ID}
         """The position of each parameter whose default is ``NEW_ID``."""
         self._positional = [p.name for p in parameters if p.kind is not p.KEYWORD_ONLY]
@@ -150,6 +147,7 @@ class Method(Generic[P, R]):
         """Whether ``call_type`` has the method's own signature, which is much faster."""
 
     def __set_name__(self, owner: type, name: str) -> None:
+        remember_sources(owner)
         self._owner = owner
         _UNBOUND.discard((self.function.__module__, self.function.__qualname__))
 
@@ -207,7 +205,7 @@ class Method(Generic[P, R]):
             fields,
             bases=(self._base,),
             module=self.function.__module__,
-            namespace={"__command__": staticmethod(self), **self._namespace},
+            namespace={"__command__": staticmethod(self)},
             tag=self.name,
             rename={"type": "type_"},  # "type" holds the tag.
             kw_only=not self._is_plain,
@@ -284,22 +282,12 @@ class CommandMethod(Method[P, R]):
         self,
         function: Callable[..., R],
         *,
-        since: int | Mapping[str, int] = 0,
         optimistic: bool = True,
         timer_only: bool = False,
     ) -> None:
         super().__init__(function)
         self.timer_only = timer_only
         self._optimistic = optimistic
-        self._since = since
-        for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
-            if type(version) is not int or version < 0:
-                raise self._invalid(f"has since={since!r}, but a version is a whole number")
-            known = self._signature.parameters.get(name)
-            if name and (known is None or known.default in (known.empty, NEW_ID)):
-                raise self._invalid(f"has since={since!r}, but no parameter {name} with a default")
-        version_of = since if isinstance(since, int) else property(self._version_of)
-        self._namespace["state_version"] = version_of
 
     @overload
     def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...
@@ -331,22 +319,6 @@ class CommandMethod(Method[P, R]):
             return self.function(state, context, *astuple(call))
         return self.function(state, context, **asdict(call))
 
-    @property
-    def latest_version(self) -> int:
-        """The highest version in ``since``."""
-        since = self._since
-        return since if isinstance(since, int) else max(since.values(), default=0)
-
-    def _version_of(self, call: Call[Any, R]) -> int:
-        return self.version_with(msgspec.to_builtins(call))
-
-    def version_with(self, sent: Mapping[str, object]) -> int:
-        """Return the version that a call needs if its encoding has these fields."""
-        if isinstance(self._since, int):
-            return self._since
-        used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)
-        return max(used, default=0)
-
 
 class QueryMethod(Method[P, R]):
     """A method decorated with ``query``."""
@@ -372,9 +344,7 @@ if TYPE_CHECKING:
 @overload
 def command(method: Callable[Concatenate[Any, Context, P], R], /) -> CommandMethod[P, R]: ...
 @overload
-def command(
-    *, since: int | Mapping[str, int] = 0, optimistic: bool = True, timer_only: bool = False
-) -> _Decorator: ...
+def command(*, optimistic: bool = True, timer_only: bool = False) -> _Decorator: ...
 def command(method: Any = None, /, **options: Any) -> Any:
     """Declare a method of a State as a command. A State that uses this must not define ``apply``.
 
@@ -387,11 +357,9 @@ def command(method: Any = None, /, **options: Any) -> Any:
     it as ``self.play(context, 7)``. The rules of ``ApplyState.apply`` also hold.
 
     Annotate the parameters and result with types that msgspec can encode. The log stores the names
-    of the method and its parameters, so do not rename them. Parameters added later need a default.
+    of the method and its parameters, so renaming one needs ``migrate_command``.
     A command that creates an item takes its id as ``id: str = NEW_ID``.
 
-    :param since: the ``state_version`` that introduced this command, or the version that introduced
-        each later parameter: ``since={"note": 2}``
     :param optimistic: if False, a page shows the effect only once the command is committed. This
         extends to commands that call it, and to the pending changes queued behind it
     :param timer_only: if True, it can run only from a timer or from another command

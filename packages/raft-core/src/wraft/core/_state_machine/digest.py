@@ -81,7 +81,7 @@ def digest_of(
 ) -> Digest:
     """Return the digest of a State. Exceptions from ``compared`` and msgspec propagate.
 
-    :param version: the latest version of the state that this program can apply
+    :param version: the number of its release
     :param commands: the type of its commands
     :param extra: other data that must be equal on all members
     :param timers: the commands of its timers

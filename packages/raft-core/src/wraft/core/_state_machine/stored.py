@@ -1,11 +1,8 @@
 """Decodes stored states and commands without silently losing fields.
 
 msgspec ignores unknown fields and gives missing ones their defaults, so a renamed field would be
-read as empty. Here both are errors, at any depth, unless the state's version explains them
-(``docs/how_to/updates.md``):
-
-- Data from an older version goes through ``migrate``, and new fields get their defaults.
-- Data from a newer version that the cluster does not use yet may have new, still unused fields.
+read as empty. Here both are errors, at any depth. Data from an earlier release first goes through
+``migrate``, and its new fields get their defaults (``docs/how_to/updates.md``).
 
 Data that re-encodes to the same bytes has no such fields. This is the usual case, and skips the
 comparison with the type.
@@ -90,13 +87,11 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 class StateDecoder:
     """Decodes the fields of a State.
 
-    :param version: the ``state_version`` of this program
-    :param is_rolling: members run ``migrate`` at different entries, so it must not change values
+    :param version: the release number of this program
     :raises TypeError: msgspec cannot decode this type
     """
 
-    def __init__(self, kind: type, version: int = 0, *, is_rolling: bool = False) -> None:
-        self._is_rolling = is_rolling
+    def __init__(self, kind: type, version: int = 0) -> None:
         self._name = kind.__name__
         self._version = version
         self._type = inspect.type_info(kind)
@@ -107,7 +102,7 @@ class StateDecoder:
     def decode(self, data: bytes, written_by: int = 0) -> Any:
         """Return a new state. Exceptions of ``migrate`` become a ``SchemaMismatch``.
 
-        :param written_by: the ``state_version`` of the program that encoded it
+        :param written_by: the release number of the program that encoded it
         :raises msgspec.DecodeError: it is damaged, or does not fit
         """
         if written_by >= self._version or self._migrate is None:
@@ -121,30 +116,9 @@ class StateDecoder:
                 return state
         fitted = self.fit(_decode_builtins(data), written_by)
         try:
-            state = self._decode(_encode(fitted))
+            return self._decode(_encode(fitted))
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
-        if self._is_rolling and written_by < self._version and isinstance(fitted, dict):
-            self._require_same_values(_decode_builtins(data), fitted, state)
-        return state
-
-    def _require_same_values(self, stored: Any, migrated: dict[str, Any], state: Any) -> None:
-        """Reject a change to a field that could have been loaded as it was."""
-        for name in stored.keys() & migrated.keys() if isinstance(stored, dict) else ():
-            unconverted = {**migrated, name: stored[name]}
-            if stored[name] == migrated[name] or any(_differences(unconverted, self._type)):
-                continue
-            with suppress(DecodeError):
-                if self._decode(_encode(unconverted)) == state:
-                    continue
-                break
-        else:
-            return
-        raise SchemaMismatch(
-            f"{self._name}.migrate changes the values in `{name}`, but each member runs it at "
-            "another entry, when it restarts. Change them in on_upgrade(self, version) instead, or "
-            "rename the field if only its form changes. The stored data is unchanged"
-        )
 
     def fit(self, stored: Any, written_by: int) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.
@@ -166,8 +140,6 @@ class StateDecoder:
         found = list(_differences(stored, self._type))
         if written_by < self._version:
             found = [one for one in found if one.is_unknown or one.is_required]
-        elif written_by > self._version:
-            found = [one for one in found if not one.is_unknown]
         if found:
             only_new = not any(one.is_unknown or one.is_required for one in found)
             raise self.mismatch(_name(found), written_by, only_new=only_new)
@@ -178,10 +150,7 @@ class StateDecoder:
 
         :param only_new: the data lacks only fields that have defaults
         """
-        new_version = (
-            "make a new version (for a page, `wraft web release` does; otherwise give "
-            f"{self._name} `state_version: ClassVar[int] = {written_by + 1}`)"
-        )
+        new_version = "make a new release with `wraft release`"
         migrate = f"convert the data of version {written_by} in `{self._name}.migrate`"
         if written_by > self._version:
             advice = f"Version {written_by} of the state wrote it: update this program"
@@ -192,6 +161,11 @@ class StateDecoder:
         else:
             advice = f"Undo the change, or {new_version} and {migrate}"
         return SchemaMismatch(f"{error}. {advice}. The stored data is unchanged")
+
+
+def has_same_fields(data: bytes, kind: Any) -> bool:
+    """Whether decoding this value as ``kind`` would neither drop a field nor invent one."""
+    return not any(_differences(_decode_builtins(data), inspect.type_info(kind)))
 
 
 class _Difference(NamedTuple):

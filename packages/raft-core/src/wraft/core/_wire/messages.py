@@ -8,7 +8,6 @@ message does not name its sender: the transport knows it, and a peer could lie.
 from collections.abc import Sequence
 from typing import Annotated, Final, Literal, Protocol, TypeAlias, TypeVar, final
 
-import msgspec
 from msgspec import Meta, Struct
 
 from wraft.core._types import (
@@ -24,7 +23,6 @@ from wraft.core._types import (
     RequestId,
     Term,
 )
-from wraft.core._wire.decoding import MsgpackDecoder
 
 Entries: TypeAlias = Annotated[tuple[Entry, ...], Meta(max_length=MAX_ITEMS)]
 Digest: TypeAlias = Annotated[bytes, Meta(max_length=64)]
@@ -211,21 +209,15 @@ UNKNOWN: Final = 4
 """Appended, but the leader lost its role before the entry committed: it may still commit."""
 EXPIRED: Final = 5
 """Committed but not applied: the client's session has expired (``_state_machine.sessions``)."""
-TOO_NEW: Final = 6
-"""Not appended: some members cannot apply it; ``data`` is the encoded ``StateVersions``."""
 
-AnswerStatus: TypeAlias = Literal[0, 1, 2, 3, 4, 5, 6]
+AnswerStatus: TypeAlias = Literal[0, 1, 2, 3, 4, 5]
 
 
 class ForwardedProposal(Struct, frozen=True, array_like=True, gc=False):
-    """One proposal, numbered ``request`` by the member that made it.
-
-    ``state_version`` is the version it needs, unless the proposer knows that the cluster has it.
-    """
+    """One proposal, numbered ``request`` by the member that made it."""
 
     request: FirstNumber
     data: bytes
-    state_version: Count = 0
 
 
 class Forward(Struct, frozen=True, array_like=True, tag=5):
@@ -252,25 +244,6 @@ class ForwardReply(Struct, frozen=True, array_like=True, tag=6):
     term: Term
     commit_index: Index
     answers: tuple[Answer, ...]
-
-
-class StateVersions(Struct, frozen=True, array_like=True):
-    """The version of the state that the cluster uses, and the latest that each member can apply."""
-
-    cluster: Count
-    members: dict[NodeId, Count]
-
-
-encode_versions = msgspec.msgpack.Encoder().encode
-_decode_versions = MsgpackDecoder(StateVersions).decode
-
-
-def decode_versions(data: bytes) -> StateVersions:
-    """Decode the data of a TOO_NEW answer. It is used only in an error message."""
-    try:
-        return _decode_versions(data)
-    except msgspec.DecodeError:
-        return StateVersions(0, {})
 
 
 # --- operations: changes of the members, and leadership transfers ---------------------------------
@@ -466,7 +439,6 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
 
     request: Count
     index: Index
-    state_version: Count
     size: Count
     offset: Count
     data: bytes
@@ -491,9 +463,7 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     """The sender's digest, or empty if it has none.
 
     ``agreed_index`` is the latest index at which the sender's state matched another member's.
-    ``warns`` means that the sender knows of a problem, and so needs another verdict. The sender has
-    evidence for its state up to the index ``evidence``, and for all of it if ``is_witness``. Unless
-    ``doubted`` is 0, its replay did not reproduce the digest that it had recorded at that index.
+    ``warns`` means that the sender knows of a problem, and so needs another verdict.
     """
 
     leader_term: Term
@@ -501,18 +471,13 @@ class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
     digest: bytes
     agreed_index: Index
     warns: bool
-    evidence: Index = 0
-    is_witness: bool = False
-    doubted: Index = 0
 
 
 @final
 class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     """Which members have the cluster's state, and which are corrupt.
 
-    Without a winner, all are ``tied``. ``agreed_index`` is the lowest among the corrupt or tied. If
-    the receiver's replay differed, ``right`` lists the members that may repair it. ``disputing``
-    lists those that nobody may repair. ``has_quorum`` means that a majority has answered.
+    Without a winner, all are ``tied``. ``agreed_index`` is the lowest among the corrupt or tied.
     """
 
     leader_term: Term
@@ -521,8 +486,6 @@ class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
     corrupt: tuple[NodeId, ...]
     agreed_index: Index
     tied: tuple[NodeId, ...] = ()
-    disputing: tuple[NodeId, ...] = ()
-    has_quorum: bool = True
 
 
 DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict
@@ -578,22 +541,23 @@ class Header(Struct, frozen=True, array_like=True):
 
     - ``cluster``: the id of its cluster, or "" before it has one.
     - ``generation``: the number of forced recoveries; ``survivor`` names the latest, if known.
-    - ``state_version``: the latest state version that it supports.
+    - ``release``: the number of its own release.
     - ``can_apply``: False if it has stopped at an entry that it cannot apply.
-    - ``voter_priority`` and ``is_volatile``: from its ``Config``.
+    - ``voter_priority``, ``is_volatile`` and ``switch_immediately``: from its ``Config``.
     - ``app``: the name of its State; a keeper has none.
-    - ``upgrade``: the cluster's release and its own, if its own is a successor.
+    - ``upgrade``: the cluster's release and its own, if it offers to switch.
     """
 
     cluster: Name = ""
     generation: Count = 0
     survivor: Name = ""
-    state_version: Count = 0
+    release: Count = 0
     can_apply: bool = True
     voter_priority: Count = 2
     app: Name = ""
     upgrade: tuple[Release, Release] | None = None
     is_volatile: bool = False
+    switch_immediately: bool = False
 
     @property
     def origin(self) -> tuple[str, int, str]:

@@ -22,7 +22,7 @@ from wraft.node._cli.subcommand import (
     write_line,
 )
 from wraft.node._client.command_connection import call_member
-from wraft.node._doctor.finding import examine_report
+from wraft.node._doctor.finding import describe_release, examine_report
 from wraft.node._errors import ExitCode, RequestFailed
 from wraft.node._member.network import describe_keeper
 from wraft.node._member.requests import GetStatus, Report
@@ -63,7 +63,8 @@ def _require_answering(directory: Path) -> None:
 
 def _exit_code(report: Report) -> ExitCode:
     code = exit_code_of_status(report.status)
-    has_problem = _keeper_errors(report) or report.status.state.unstorable
+    state = report.status.state
+    has_problem = _keeper_errors(report) or state.unstorable or state.migration_error
     return ExitCode.DEGRADED if code is ExitCode.DONE and has_problem else code
 
 
@@ -98,7 +99,7 @@ def wait(options: Options) -> None:
 def _check(options: Options, seconds: float) -> RequestFailed | None:
     """Return why the cluster is not complete yet, or None if it is.
 
-    :raises RequestFailed: it cannot become complete, because the member has stopped
+    :raises RequestFailed: it cannot become complete, because the member or its state has stopped
     """
     try:
         seconds = max(seconds, _SHORTEST_CHECK)
@@ -107,6 +108,8 @@ def _check(options: Options, seconds: float) -> RequestFailed | None:
         return error
     if report.status.error is not None:
         raise RequestFailed(exit_code_of_status(report.status), "Stopped", report.status.error)
+    if message := report.status.state.error:
+        raise RequestFailed(ExitCode.FAILED, "StateFailed", message)
     if is_complete(report.status) and not _keeper_errors(report):
         if options.json:
             write_json(report)
@@ -133,7 +136,7 @@ def is_complete(status: Status) -> bool:
         and status.node_id in members
         and set(status.voters) <= reachable
         and not (status.peers.lagging_members or status.state.outdated_members)
-        and not (status.comparison.corrupt_members or status.comparison.disputing_members)
+        and not status.comparison.corrupt_members
     )
 
 
@@ -176,8 +179,8 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         facts.append(("error", status.error))
     if status.state.error is not None:
         facts.append(("outdated", f"cannot serve reads: {status.state.error}"))
-    if any(status.state.versions.values()):
-        facts.append(("versions", _versions(status)))
+    if status.state.release:
+        facts.append(("release", describe_release(status)))
     if not status.configuration.settled:
         facts.append(("members", "changing"))
     return facts
@@ -215,13 +218,6 @@ def _connection(report: Report, node_id: NodeId) -> tuple[str, str]:
         return ("connected" if node_id in report.status.connected else "not connected"), ""
     round_trip = "" if connection.round_trip is None else f"{connection.round_trip * 1000:.1f} ms"
     return str(connection.state), round_trip
-
-
-def _versions(status: Status) -> str:
-    """Return the version in use, and the members that support another one."""
-    used = status.state.version
-    others = [f"{member} has {of}" for member, of in status.state.versions.items() if of != used]
-    return ", ".join((f"{used} is used", *others))
 
 
 def _entries(status: Status) -> str:

@@ -123,14 +123,6 @@ def check_states(status: Status) -> Finding:
     """Check whether the members have the same state."""
     comparison = status.comparison
     error = f"Here, {comparison.error}." if comparison.error else ""
-    if comparison.disputing_members:
-        return Finding(
-            "states",
-            f"The replay of {', '.join(comparison.disputing_members)} differs from the recorded "
-            "state, and no other member can vouch for those entries.",
-            "Restart all members with the earlier program. To keep the new state instead, run "
-            "`wraft snapshot --accept-replay` on one of them.",
-        )
     if comparison.mismatch is None:
         if error:
             return Finding(
@@ -143,10 +135,8 @@ def check_states(status: Status) -> Finding:
     now = f"{corrupt} will not serve reads until repaired." if corrupt else ""
     return Finding(
         "states",
-        " ".join(
-            filter(None, (f"Corruption: {comparison.mismatch}. {comparison.cause}.", now, error))
-        ),
-        "Correct the State, and restart each member with the same program. A "
+        " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, error))),
+        "A command is not deterministic: correct it in a new release. A "
         f"repaired process saves its old state to {FIRST_CORRUPT} in its data directory, for "
         "`wraft restore`.",
     )
@@ -163,8 +153,7 @@ def check_size(status: Status) -> Iterator[Finding]:
     """Check the quota, and whether log compaction is working."""
     advice = "Delete data, or restart each member with a larger --quota."
     yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
-    is_explained = status.state.unstorable or status.comparison.disputing_members
-    if status.log.compaction_error is not None and not is_explained:
+    if status.log.compaction_error is not None and not status.state.unstorable:
         yield Finding(
             "snapshot",
             f"The log grows with each write, because {status.log.compaction_error}.",
@@ -201,7 +190,26 @@ def check_versions(report: Report) -> Finding:
     if status.state.outdated_members:
         members = ", ".join(status.state.outdated_members)
         return Finding("versions", f"{members} cannot apply all commands.", "Update the program.")
+    return _check_release(status)
+
+
+def _check_release(status: Status) -> Finding:
+    if error := status.state.migration_error:
+        return Finding("versions", f"{error}.", "Correct `migrate`, and deploy a new release.")
+    if status.state.blocking_members:
+        return Finding("versions", f"Release {describe_release(status)}.")
     return Finding("versions", "All connected members are compatible.")
+
+
+def describe_release(status: Status) -> str:
+    """Name the release in use, and the members that block the switch to a newer one."""
+    state = status.state
+    if not state.blocking_members:
+        return str(state.release)
+    return (
+        f"{state.release} is in use; release {max(state.releases.values())} is waiting until these "
+        f"members run it or are removed: {', '.join(state.blocking_members)}"
+    )
 
 
 def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:

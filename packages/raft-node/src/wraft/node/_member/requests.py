@@ -205,7 +205,7 @@ class GetState(Request[bytes], frozen=True):
 
     async def run(self, member: AnyMember, caller: Caller) -> bytes:
         if not self.local:  # A callback of `read` would run outside of the caller's `Budget`.
-            await member.node.read(lambda _: None, timeout=self.timeout)
+            await member.node.admin.confirm_leader(timeout=self.timeout)
         if caller.id and not _is_cheap_as_json(member.node.state):
             raise NodeError(
                 f"a token gets only a state that is plain JSON of up to {_MAX_STATE_JSON >> 20} "

@@ -154,8 +154,8 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
             )
         case events.MemberRecovered(member):
             return f"{member} has recovered and votes again"
-        case events.StateVersionRaised(version):
-            return f"the cluster uses version {version} of the state"
+        case events.ReleaseActivated(number):
+            return f"the cluster has switched to release {number}"
         case events.MemberOutdated(member, error):
             reason = f": {error}" if error else ""
             return (

@@ -419,7 +419,8 @@ class ServedClient:
 
     async def _run_query(self, node: Node[Any], ask: Ask) -> bytes:
         if not ask.query:
-            return await node.read(lambda _: b"")
+            await node.admin.confirm_leader()
+            return b""
         self.caller.check_read()
         queries = cast("Queries", self._server.queries)
         if not ask.wait or not self._has_read:

@@ -226,7 +226,7 @@ class Tokens:
 
     async def catch_up(self, seconds: float | None) -> None:
         """Wait until this member has applied every change committed before this call."""
-        await self._node.read(lambda _: None, timeout=seconds)
+        await self._node.admin.confirm_leader(timeout=seconds)
 
     def find(self, token_id: str) -> TokenInfo | None:
         """Return what this member knows about a token now."""

@@ -47,7 +47,7 @@ def may_lead(raft: RaftState) -> bool:
 
     It may lead even while recovering, because its own log does not count. A newcomer adds itself.
     """
-    return raft.versions.can_apply and raft.node_id not in raft.configuration.tombstones
+    return raft.code.can_apply and raft.node_id not in raft.configuration.tombstones
 
 
 def candidates(raft: RaftState) -> frozenset[NodeId]:

@@ -37,7 +37,7 @@ from msgspec.structs import replace
 
 from wraft.core._config import PROCESS, Config
 from wraft.core._consensus.configuration import Configuration
-from wraft.core._consensus.extensions.state_versions import outdated_members
+from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._consensus.membership.other_clusters import may_join, own_header
 from wraft.core._consensus.state import Leadership, RaftState
 from wraft.core._types import NodeId, is_keeper, name_of

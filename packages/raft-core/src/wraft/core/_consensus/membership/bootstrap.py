@@ -18,7 +18,6 @@ The survivor then starts a new *generation* of terms (``removal.on_other_generat
 from wraft.core._consensus.configuration import Configuration, encode_configuration
 from wraft.core._consensus.effects import Bootstrap
 from wraft.core._consensus.extensions import amnesia
-from wraft.core._consensus.extensions.state_versions import version_of
 from wraft.core._consensus.membership.other_clusters import own_header
 from wraft.core._consensus.state import RaftState
 from wraft.core._types import CONFIGURATION, Entry, NodeId
@@ -56,16 +55,14 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
     """Append the first configuration, and campaign immediately: there can be no other leader."""
     if why_refused(raft) is not None:
         return
-    version = min(version_of(raft, member) for member in (raft.node_id, *raft.connected))
     first = Configuration(
         (raft.node_id,),
         cluster=item.cluster,
-        state_version=version,
         awaits_voters=item.awaits_voters,
         app=raft.app,
         by=item.by,
         via=raft.node_id,
-        release=raft.versions.releases[-1] if raft.versions.releases else None,
+        release=raft.code.release,
     )
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))

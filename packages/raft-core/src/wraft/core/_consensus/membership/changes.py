@@ -19,7 +19,7 @@ from wraft.core._consensus.configuration import (
     encoded_size,
 )
 from wraft.core._consensus.extensions import amnesia
-from wraft.core._consensus.extensions.state_versions import common_version, next_release
+from wraft.core._consensus.extensions.releases import next_release
 from wraft.core._consensus.membership.automatic import next_configuration, next_learners
 from wraft.core._consensus.progress import PeerProgress
 from wraft.core._consensus.quorum import majority_value
@@ -167,7 +167,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     """Take the next step of a change, if the last one is committed.
 
     In order of priority: leave a joint configuration, advance a requested change, hand over if this
-    member should not lead, replace lost voters, grow, raise the state version, or set the quota.
+    member should not lead, replace lost voters, grow, switch the release, or set the quota.
     """
     _update_rounds(raft, leadership)
     if raft.commit_index < max(leadership.term_start, raft.configuration_index):
@@ -176,7 +176,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if configuration.is_joint:
         append(raft, leadership, configuration.leave_joint())
         return
-    if leadership.change is not None and raft.versions.can_apply:
+    if leadership.change is not None and raft.code.can_apply:
         _advance_change(raft, leadership, leadership.change)
         if leadership.change is not None:
             return
@@ -190,21 +190,17 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
             grown = next_configuration(raft, leadership, sorted(ready))
         if grown is not None:
             append(raft, leadership, grown)
-        _raise_state_version(raft, leadership)
+        _switch_release(raft, leadership)
         _set_quota(raft, leadership)
 
 
-def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
+def _switch_release(raft: RaftState, leadership: Leadership) -> None:
     configuration = raft.configuration
-    # A closed cluster keeps its version, so that all members start its successor with the same.
+    # A closed cluster keeps its release, so that all members start its successor with the same.
     if raft.commit_index < raft.configuration_index or configuration.is_closed:
         return
     if configuration.release is not None and (release := next_release(raft)):
         append(raft, leadership, replace(configuration, release=release))
-    elif configuration.state_version < raft.versions.own:
-        version = common_version(raft)
-        if version > configuration.state_version:
-            append(raft, leadership, replace(configuration, state_version=version))
 
 
 def _set_quota(raft: RaftState, leadership: Leadership) -> None:

@@ -16,7 +16,7 @@ Two clusters stay separate until an operator stops one of them. Its members can 
 with empty storages.
 """
 
-from wraft.core._consensus.extensions.state_versions import own_upgrade
+from wraft.core._consensus.extensions.releases import own_upgrade
 from wraft.core._consensus.state import RaftState
 from wraft.core._types import NodeId, generation_of, is_keeper
 from wraft.core._wire.messages import NO_HEADER, Header
@@ -37,12 +37,13 @@ def own_header(raft: RaftState) -> Header:
         cluster,
         generation,
         survivor,
-        raft.versions.own,
-        raft.versions.can_apply,
+        raft.code.release_number,
+        raft.code.can_apply,
         raft.config.voter_priority,
         raft.app,
         own_upgrade(raft),
         bool(raft.config.is_volatile),
+        raft.config.switch_immediately,
     )
 
 

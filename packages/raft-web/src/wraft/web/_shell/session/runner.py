@@ -141,6 +141,7 @@ class MemberRunner:
             config=Config(
                 target_size=document.settings.target_size,
                 voter_priority=priority,
+                switch_immediately=True,
                 thrifty_delay=0.025,
                 # A window that opens alone shows the entries up to its stored commit index. It may
                 # be killed, and a browser may drop what a page writes to disk while it closes.

@@ -1,6 +1,5 @@
-"""The leader raises the version of the state; members that cannot apply an entry do not lead."""
+"""The leader switches to a newer release; members that cannot apply an entry do not lead."""
 
-import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.changes import HEARTBEAT, connect
@@ -11,9 +10,10 @@ from tests.unit.core.support import (
     sent,
 )
 from wraft.core import Config, Role
-from wraft.core._consensus.configuration import Configuration, decode_configuration
-from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, Output
-from wraft.core._types import CONFIGURATION
+from wraft.core._consensus.configuration import Configuration
+from wraft.core._consensus.effects import ApplyFailed, HeaderReceived, UpgradeOffered
+from wraft.core._consensus.extensions.releases import blocking_members
+from wraft.core._types import Release
 from wraft.core._wire.messages import (
     Header,
     RequestVote,
@@ -21,23 +21,22 @@ from wraft.core._wire.messages import (
 )
 
 BLOCKED = Header(can_apply=False)
+ONE, TWO = Release(1, "a"), Release(2, "b")
+OFFER = Header(upgrade=(ONE, TWO))
 
 
-def leader(version: int = 2, config: Config | None = None, peers: str = "bc") -> Member:
-    """Return the leader of "b" and "c", which can apply this version. The cluster uses 1."""
-    configuration = replace(ABC, state_version=1)
-    member = Member([1], configuration=configuration, config=config)
-    member.raft.versions.own = version
+def leader(peers: str = "bc") -> Member:
+    """Return the leader of "b" and "c", in a cluster that uses release 1."""
+    member = Member([1], configuration=replace(ABC, release=ONE))
     member.lead().settle()
     connect(member, peers)
     return member
 
 
-def hear(member: Member, **versions: int) -> Output:
-    """The peers say what they can apply."""
-    return member.step(
-        *(HeaderReceived(peer, Header(state_version=of)) for peer, of in versions.items())
-    )
+def hear(member: Member, **headers: Header) -> Release | None:
+    """Receive these headers, and return the cluster's release."""
+    member.step(*(HeaderReceived(peer, header) for peer, header in headers.items()))
+    return member.raft.configuration.release
 
 
 # --- members that cannot apply an entry ---------------------------------------------------------
@@ -68,27 +67,26 @@ def test_a_blocked_member_campaigns_for_another_one_that_does_not_win() -> None:
     assert sent(member.wait(), RequestVote) == [], "the other one can win now"
     assert sent(member.wait(), RequestVote)
     member.follow()
-    assert not member.raft.versions.has_waited
+    assert not member.raft.code.has_waited
 
 
 def test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log() -> None:
     member = leader()
-    member.step(HeaderReceived("c", BLOCKED), HeaderReceived("b", Header(state_version=1)))
+    member.step(HeaderReceived("c", BLOCKED), HeaderReceived("b", Header()))
     assert leadership_of(member.raft).transfer is None
     out = member.step(ApplyFailed(1))
     assert [send.to for send in out.sends if isinstance(send.message, TimeoutNow)] == [("b",)]
 
 
-@pytest.mark.parametrize("header", [BLOCKED, Header(state_version=0)])
-def test_a_blocked_leader_steps_down_if_no_other_voter_can_lead(header: Header) -> None:
+def test_a_blocked_leader_steps_down_if_no_other_voter_can_lead() -> None:
     member = leader(peers="b")
-    member.step(HeaderReceived("b", header))
+    member.step(HeaderReceived("b", BLOCKED))
     assert member.step(ApplyFailed(1), after=HEARTBEAT).role is Role.FOLLOWER
 
 
 def test_a_blocked_leader_steps_down_if_its_successor_is_not_elected() -> None:
     member = leader()
-    hear(member, b=1, c=1)
+    hear(member, b=Header(), c=Header())
     member.step(ApplyFailed(1))
     for _ in range(9):
         member.accept("b")
@@ -98,47 +96,52 @@ def test_a_blocked_leader_steps_down_if_its_successor_is_not_elected() -> None:
     assert member.step(after=2 * HEARTBEAT).role is Role.FOLLOWER
 
 
-# --- The leader raises the version of the state once every member can apply it -------------------
+# --- switching ----------------------------------------------------------------------------------
 
 
-def raised(out: Output) -> list[int]:
-    """Return the versions of the configurations that a step has appended."""
-    entries = [] if out.write is None else out.write.entries
-    return [
-        decode_configuration(each.data).state_version
-        for each in entries
-        if each.kind == CONFIGURATION
-    ]
+def test_the_leader_switches_once_every_member_offers_the_same_release() -> None:
+    member = leader()
+    member.step(UpgradeOffered(ONE, TWO))
+    assert hear(member, b=OFFER) == ONE
+    assert blocking_members(member.raft) == ("c",)
+    assert hear(member, c=Header(upgrade=(ONE, Release(2, "fork")))) == ONE
+    assert hear(member, c=OFFER) == TWO
+    assert blocking_members(member.raft) == ()
 
 
-def test_the_leader_raises_the_version_once_every_member_can_apply_it() -> None:
-    member = leader(version=3)
-    assert raised(hear(member, b=2)) == []
-    assert raised(hear(member, c=1)) == []
-    assert raised(hear(member, c=4)) == [2]
-    assert raised(hear(member, b=3)) == [], "one change at a time"
-    assert raised(member.accept("b")) == [3]
-    member.settle()
-    assert raised(hear(member, b=1)) == [], "it never goes down"
-    assert member.raft.configuration == replace(ABC, state_version=3)
+def test_the_leader_needs_the_release_itself() -> None:
+    assert hear(leader(), b=OFFER, c=OFFER) == ONE
+
+
+def test_an_offer_ends_with_its_connection() -> None:
+    member = leader()
+    member.step(UpgradeOffered(ONE, TWO))
+    hear(member, b=OFFER)
+    connect(member, "c")
+    connect(member, "bc")
+    assert hear(member, c=OFFER) == ONE
+    assert hear(member, b=OFFER) == TWO
+
+
+def test_the_offer_of_one_page_suffices() -> None:
+    assert hear(leader(), b=replace(OFFER, switch_immediately=True)) == TWO
 
 
 def test_learners_count_as_well() -> None:
-    member = Member(configuration=Configuration.of("a", "b"))
-    member.raft.versions.own = 2
+    member = Member(configuration=replace(Configuration.of("a", "b"), release=ONE))
     connect(member, "b")
-    assert raised(member.step(after=HEARTBEAT)) == []
-    assert raised(hear(member, b=1)) == [1]
+    member.step(UpgradeOffered(ONE, TWO), after=HEARTBEAT)
+    assert hear(member, b=Header()) == ONE
+    assert hear(member, b=OFFER) == TWO
 
 
 def test_a_learner_that_could_not_lead_does_not_become_a_voter() -> None:
-    configuration = replace(Configuration.of("ab", "c"), state_version=1)
+    configuration = Configuration.of("ab", "c")
     member = Member(configuration=configuration, config=Config(target_size=3))
-    member.raft.versions.own = 1
     member.lead()
     connect(member, "bc")
-    member.step(HeaderReceived("c", Header(state_version=0)))
+    member.step(HeaderReceived("c", BLOCKED))
     member.settle()
     assert "c" not in member.raft.configuration.voters
-    member.step(HeaderReceived("c", Header(state_version=1)))
+    member.step(HeaderReceived("c", Header()))
     assert "c" in member.raft.configuration.voters
