@@ -291,6 +291,9 @@ class Client:
     def __init__(self) -> None:
         self.outcomes: list[Outcome] = []
 
+    def on_release(self, number: int) -> None:
+        pass
+
     def on_answers(self, answers: Sequence[Answer]) -> None:
         raise AssertionError(answers)
 

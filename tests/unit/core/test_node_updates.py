@@ -134,7 +134,8 @@ async def test_a_waiting_member_migrates_only_when_its_own_state_is_needed(build
             node.observe_applied(lambda command, result: seen.append((command, result)))
             for number in (1, 2):
                 await node.propose(two.save("Tea"))
-                found = await node.read(two.find(number))
+                assert (await node.read(two.find(number))).text == "Tea"
+            found = await node.read(two.find(2))
             await node.admin.backup()
             assert migrate.call_count == 1, "the trial"
             assert seen == [(two.save("Tea"), 1), (two.save("Tea"), 2)]

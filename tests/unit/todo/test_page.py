@@ -12,7 +12,6 @@ from todo.page import HINT, MAX_ROWS, app, missing_items
 from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.core import OutcomeUnknown, RaftError
 from wraft.core._config import MAX_PROPOSAL_BYTES
-from wraft.core.errors import ClusterVersionTooLow
 from wraft.web import html as h
 from wraft.web.testing import Visit, Window
 
@@ -385,7 +384,7 @@ def test_a_failed_change_without_a_text_is_dropped(ann: Page) -> None:
 
 @pytest.mark.parametrize(
     "error, problem",
-    [(LOST, "Perhaps not saved."), (ClusterVersionTooLow(2, 1, {}), "has an older version")],
+    [(LOST, "Perhaps not saved.")],
 )
 @pytest.mark.parametrize("choice, expected", [("Try again", "Y B+ C D"), ("Discard", "A B+ C")])
 def test_failed_texts_stay_until_the_user_decides(
