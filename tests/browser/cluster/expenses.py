@@ -92,7 +92,11 @@ MIGRATE = """last: int = 0
         if version < 3:
             data["labels"] = data.pop("items")
             assert "Typo" not in data["labels"].values()
-        return data"""
+        return data
+
+    @staticmethod
+    def migrate_command(command: dict[str, Any], version: int) -> dict[str, Any] | None:
+        return None if command["type"] == "delete" else command"""
 
 EDITS: dict[int, dict[str, str]] = {
     2: {"self.last += 1": VALIDATION},
