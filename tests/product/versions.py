@@ -7,6 +7,7 @@ import fcntl
 import hashlib
 import importlib
 import json
+import re
 import shutil
 import sys
 from functools import cache
@@ -179,9 +180,7 @@ def _correct(draft: Path, deployed: list[Path]) -> None:
 
 
 def _follow_rename(view: str) -> str:
-    view = view.replace(
-        'command, "id", "")', 'command, "id", getattr(change.command, "item_id", ""))'
-    )
+    view = re.sub(r'(\w+\.command), "id", ""', r'\1, "id", getattr(\1, "item_id", "")', view)
     return view.replace("else room.do.add)", "else lambda id, title: room.do.add(title, id))")
 
 

@@ -126,7 +126,7 @@ def test_queued_commands_keep_their_order_while_one_waits_for_the_switch() -> No
     rig = queue_of(NewTill, NewTill.double(), NewTill.pay(5), NewTill.double())
     assert rig.apply(*rig.restart()) == []
     switch(rig.machine)
-    rig.apply(*rig.apply(*rig.queue.take(0.0, rig.raft)))
+    rig.apply(*rig.queue.take(0.0, rig.raft))
     assert rig.machine.state == NewTill(10)
 
 

@@ -14,7 +14,7 @@ import pytest
 from tests.unit.coordination.client.members import Members, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster, Coordination
-from wraft.core import Node
+from wraft.core import Admin
 from wraft.node import Client
 
 
@@ -84,15 +84,15 @@ async def test_a_command_whose_answer_is_lost_is_applied_once(
 async def test_a_slow_cluster_causes_few_reconnections_and_no_lasting_patience(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    read = Node.read
+    confirm = Admin.confirm_leader
 
-    async def slow(node: Node[Any], reader: Any, **options: Any) -> Any:
+    async def slow(admin: Admin, **options: Any) -> Any:
         await asyncio.sleep(4)
-        return await read(node, reader, **options)
+        return await confirm(admin, **options)
 
     async with at_a_follower() as (_, client, connector):
         with monkeypatch.context() as patch:
-            patch.setattr(Node, "read", slow)
+            patch.setattr(Admin, "confirm_leader", slow)
             for _ in range(20):
                 await Cluster(client).get("colour")
         assert connector.connections == 3

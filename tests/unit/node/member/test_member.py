@@ -88,7 +88,7 @@ async def test_a_restart_after_a_clean_shutdown_replays_nothing(tmp_path: Path) 
     for state, total in ((Sum(), 1), (Sum(), 2), (Sum(), 3)):
         transport = MemoryNetwork().transport()
         async with Member(state, KEY, transport=transport, data_directory=tmp_path) as member:
-            assert member.node.status().snapshot_index >= applied
+            assert member.node.status().log.snapshot_index >= applied
             if not member.node.status().voters:
                 await member.init(alone=True)
             await member.node.propose(1)

@@ -14,7 +14,8 @@ async def takeovers(reads: Sequence[float], ping: float) -> list[float]:
     """Write for ten minutes with these delays; return when the page asked for the leadership."""
     times: list[float] = []
     loop, delays = asyncio.get_running_loop(), cycle(reads)
-    node = Mock(read=lambda _: asyncio.sleep(next(delays)))
+    node = Mock()
+    node.admin.confirm_leader = lambda: asyncio.sleep(next(delays))
     node.admin.transfer_leadership = AsyncMock(
         side_effect=lambda *_, **__: times.append(loop.time())
     )

@@ -9,6 +9,7 @@ from unittest.mock import patch
 
 import pytest
 
+from tests.unit.core.test_node_replay import disguise
 from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
 from tests.unit.web.shell.faults import (
     disk_of,
@@ -199,6 +200,8 @@ async def test_a_state_that_was_kept_before_a_repair_survives_a_killed_browser(
     before = disk_of(bob)
     edit()
     await devices.reload(bob)
+    await bob.click("accept-replay")
+    await bob.click("confirm")
     await bob.shows("saving", "Devices had different data.")
     await settle(bob, 1)
     await kill_since(devices, bob, before)
@@ -385,6 +388,9 @@ class Unable(Counter):
 
     def apply(self, command: Add, context: Context) -> int:
         raise MemoryError
+
+
+disguise(Unable, Counter)
 
 
 async def stop_as_a_clone(browser: Browser) -> None:
