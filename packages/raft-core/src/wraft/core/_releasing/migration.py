@@ -182,6 +182,33 @@ def _check_commands(old: Loaded, new: Any, say: Say) -> None:
                 f"({error}), which pending changes, timers and old clients may still have"
                 + _MIGRATE_COMMAND.format(old.number + 1)
             ) from error
+        _check_defaults(old, type(new), example, command)
+
+
+def _check_defaults(old: Loaded, kind: type, example: Any, converted: Any) -> None:
+    """A command omits an argument that equals its default, even if the caller has passed it."""
+    before, after = _defaults(type(old.state), example), _defaults(kind, converted)
+    for name, default in before.items():
+        if name not in example and name not in converted and after.get(name, default) != default:
+            raise ReleaseError(
+                f"Commands such as {example} of release {old.number} rely on the default "
+                f"{name}={default!r}, which has changed. In `migrate_command`, give them the old "
+                f"value with command.setdefault({name!r}, {default!r})"
+            )
+
+
+def _defaults(kind: type, command: Any) -> dict[str, object]:
+    """Return the defaults of a command's parameters, as builtins."""
+    if not (methods := commands_of(kind)) or command.get("type") not in methods:
+        return {}
+    return {
+        field.encode_name: msgspec.to_builtins(
+            field.default_factory() if field.default is msgspec.NODEFAULT else field.default,
+            order="deterministic",
+        )
+        for field in msgspec.structs.fields(methods[command["type"]].call_type)
+        if not field.required
+    }
 
 
 def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:

@@ -1,0 +1,38 @@
+"""Pending commands omit default arguments, so a release must not change what they mean."""
+
+from typing import Any
+
+import pytest
+from msgspec import Struct
+
+from wraft.core import Context, command
+from wraft.core._releasing import ReleaseError
+from wraft.core._releasing.migration import Loaded, check_migration
+
+
+class Singles(Struct):
+    sold: int = 0
+
+    @command
+    def sell(self, _context: Context, count: int = 1) -> None:
+        self.sold += count
+
+
+class Dozens(Singles):
+    @command
+    def sell(self, _context: Context, count: int = 12) -> None:
+        self.sold += count
+
+
+class Converting(Dozens):
+    @staticmethod
+    def migrate_command(call: dict[str, Any], _version: int) -> dict[str, Any]:
+        call.setdefault("count", 1)
+        return call
+
+
+def test_a_changed_default_is_released_only_with_a_conversion() -> None:
+    earlier = [Loaded(1, Singles())]
+    with pytest.raises(ReleaseError, match=r"setdefault\('count', 1\)"):
+        check_migration(earlier, Loaded(2, Dozens()), print)
+    check_migration(earlier, Loaded(2, Converting()), print)
