@@ -179,8 +179,10 @@ async def test_the_user_is_told_of_a_change_that_the_updated_page_cannot_read(
         node.admin.bootstrap()
         assert await member.propose(Add(2)) == 2
     assert html.lines == [
-        "The change “throw” was not saved, because this page has been updated since. "
-        "It contained “far”."
+        (
+            "The change “throw” was not saved, because this page has been updated since. "
+            "It contained “far”."
+        )
     ]
     assert queue == {}
 
