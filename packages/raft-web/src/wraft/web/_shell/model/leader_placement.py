@@ -35,7 +35,7 @@ class LeaderPlacement:
         node, pause = self._node, _PROBE_INTERVAL
         with suppress(RaftError):
             for _ in range(_PROBES):
-                read = node.read(lambda _: None)
+                read = node.admin.confirm_leader()
                 detour, direct = await asyncio.gather(_time(read), _time(self._ping()))
                 is_nearer = detour > _FACTOR * direct + _NOTICEABLE
                 if not is_nearer or node.status().term != term or self._scheduler.is_hidden():
