@@ -34,7 +34,12 @@ MODULES: Final = "modules.zip"
 PACKAGES: Final = "site-packages/"
 """Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
-_HOST_ONLY: Final = ("wraft/web/_static/", "wraft/web/_tools/", "wraft/web/testing.py")
+_HOST_ONLY: Final = (
+    "wraft/core/_releasing/",
+    "wraft/web/_static/",
+    "wraft/web/_tools/",
+    "wraft/web/testing.py",
+)
 """Files that no page can use."""
 
 _ALWAYS: Final = (
@@ -43,8 +48,9 @@ _ALWAYS: Final = (
     "import encodings.utf_8_sig, encodings.utf_16, encodings.utf_16_le, _strptime",
     "import traceback\ntry: import os; os.pth\nexcept Exception: traceback.format_exc()",
     "import ast, linecache, tokenize, unicodedata, warnings",
+    "import ast; ast.unparse(ast.Pass())",
 )
-"""Modules that Python imports lazily, for tracebacks, warnings, dates and codecs."""
+"""Modules that Python imports lazily, for tracebacks, warnings, dates, codecs and fingerprints."""
 
 _NAME_AND_VERSION: Final = re.compile(rb"^(?:Name|Version): .*\n", re.MULTILINE)
 
