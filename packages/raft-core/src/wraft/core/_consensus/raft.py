@@ -192,7 +192,8 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
 
     A message with an older term is ignored, but a request is answered with this member's term.
     """
-    if not is_plausible_term(message.term, raft.term) or keepers.ignores_term(raft, sender):
+    is_plausible = is_plausible_term(message.term, raft.term, lacks_leader=raft.leader is None)
+    if not is_plausible or keepers.ignores_term(raft, sender):
         return False
     if generation_of(message.term) != generation_of(raft.term):
         return removal.on_other_generation(raft, sender, message)
@@ -220,8 +221,6 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
 
 def _may_depose(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     if isinstance(message, RequestVote) and not message.transfer:
-        return False
-    if isinstance(message, TimeoutNow):  # A leader sends it only to a follower in its own term.
         return False
     return sender == raft.leader or sender in raft.configuration.members
 
