@@ -10,7 +10,6 @@ from wraft.core import Context, Refused, command, query
 class Tickets(Struct):
     """Seats are numbered from 1, and each belongs to at most one order."""
 
-    state_version: ClassVar[int] = 1
     rollback: ClassVar[bool] = False  # Refusals are cheap, but commands must check first.
 
     capacity: int = 500

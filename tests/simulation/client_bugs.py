@@ -100,8 +100,8 @@ CLIENT_BUGS = (
         "retry_all",
         "return [batch.retry(retry_at)",
         "for first, batch in self._batches.items():\n"
-        "        commands = decode_session_commands(batch.data).commands\n"
-        "        batch.data = self._encode(first, commands, 10**6)\n"
+        "        old = decode_session_commands(batch.data)\n"
+        "        batch.data = self._encode(first, old.commands, 10**6, old.sender, old.version)\n"
         "    return [batch.retry(retry_at)",
         ("exactly once",),
         "lossy-network",

@@ -331,6 +331,7 @@ async def test_a_waiting_member_answers_each_client_in_its_own_terms() -> None:
         address = members.addresses[2], members.token
         async with Client(Till, *address) as old, Client(NewTill, *address) as new:
             await old.propose(Till.pay(2))
-            for client, asked, answer in (old, Till.euros, 2), (new, NewTill.cents, 200):
+            cases: list[tuple[Any, Any, int]] = [(old, Till.euros, 2), (new, NewTill.cents, 200)]
+            for client, asked, answer in cases:
                 ask, decode = client._prepare(asked)  # `read` would try the other members.
                 assert decode(await client._queries.ask(ask)) == answer
