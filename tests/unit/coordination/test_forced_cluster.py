@@ -7,7 +7,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from copy import copy
 from random import Random
-from typing import Any, ClassVar
+from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -26,10 +27,10 @@ from wraft.node import Client
 
 
 def node_of(
-    storage: MemoryStorage, state: Any = None, network: MemoryNetwork | None = None, name: str = A
+    storage: MemoryStorage, network: MemoryNetwork | None = None, name: str = A
 ) -> Node[Any]:
     return node_with(
-        state or Coordination(),
+        Coordination(),
         name,
         network,
         storage=storage,
@@ -130,17 +131,12 @@ async def test_running_programs_are_told() -> None:
 
 
 async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:
-    class Failing(Coordination):
-        app_name: ClassVar[str] = "Coordination"
-
-        def on_forced(self, forced_at: int) -> None:
-            raise ZeroDivisionError(forced_at)
-
     storage = MemoryStorage()
     async with node_of(storage) as node:
         await Cluster(node).put("a", "1")
     storage = await forced(storage)
-    async with node_of(storage, Failing()) as node:
-        await eventually(lambda: "on_forced has raised" in (node.status().state.error or ""))
+    with patch.object(Coordination, "on_forced", side_effect=ZeroDivisionError):
+        async with node_of(storage) as node:
+            await eventually(lambda: "on_forced has raised" in (node.status().state.error or ""))
     async with node_of(storage) as node:
         assert await Cluster(node).get("a") == "1"

@@ -226,3 +226,14 @@ def test_a_state_without_source_runs_unchecked(caplog: pytest.LogCaptureFixture)
     kind = type("Typed", (), {})
     assert (releases_of(kind).own, releases_of(kind).usable) == (None, ())
     assert caplog.text.count("edits to it are not detected") == 1
+
+
+@pytest.mark.parametrize("folder, is_covered", [("common", True), ("site-packages", False)])
+def test_a_module_elsewhere_on_the_path_is_covered_unless_it_is_installed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, folder: str, is_covered: bool
+) -> None:
+    state = "import json\nfrom limits import MOST\nclass Shop:\n    most = json.loads(MOST)"
+    write(tmp_path, {"app/shop.py": state, f"{folder}/limits.py": "MOST = '5'"})
+    monkeypatch.syspath_prepend(tmp_path / folder)
+    files = code_of(tmp_path / "app", "shop", "Shop").files
+    assert set(files) == ({"shop.py", "limits.py"} if is_covered else {"shop.py"})

@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -41,18 +42,20 @@ if __name__ == "__main__":
 """
 
 
+def run_in(folder: Path, arguments: str) -> str:
+    command = [sys.executable, *arguments.split()]
+    done = subprocess.run(
+        command, cwd=folder, capture_output=True, text=True, timeout=60, check=False
+    )
+    return done.stderr if done.returncode else done.stdout.strip()
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("released_the_edit", [False, True])
 def test_the_data_directory_has_the_code_from_before_an_edit(
     tmp_path: Path, released_the_edit: bool
 ) -> None:
-    def run(arguments: str) -> str:
-        command = [sys.executable, *arguments.split()]
-        done = subprocess.run(
-            command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=False
-        )
-        return done.stderr if done.returncode else done.stdout.strip()
-
+    run = partial(run_in, tmp_path)
     key, script = run("-m wraft new"), tmp_path / "shop.py"
     script.write_text(SCRIPT)
     assert run(f"shop.py {key} 1 init") == "1"
@@ -64,6 +67,32 @@ def test_the_data_directory_has_the_code_from_before_an_edit(
     assert said.count("restored") == 1
     assert "can no longer call the query `total`" in said
     assert run(f"shop.py {key} 2") == "11"
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("amends", [False, True])
+def test_replacing_text_in_every_file_does_not_rewrite_history(
+    tmp_path: Path, amends: bool
+) -> None:
+    run = partial(run_in, tmp_path)
+    key = run("-m wraft new")
+    # The member records a digest and crashes, so that its next start replays the log.
+    crash = """sell()), flush=True)
+        member.node._started().corruption.record_before_stop()
+        await member.node.propose(Shop.sell())
+        os._exit(0)"""
+    (tmp_path / "shop.py").write_text("import os" + SCRIPT.replace("sell()))", crash))
+    run("-m wraft release shop:Shop")
+    assert run(f"shop.py {key} 1 init") == "1"
+    for file in tmp_path / "shop.py", *tmp_path.glob("_releases/*/shop.py"):
+        file.write_text(file.read_text().replace("+= 1", "+= 10"))
+    assert "`wraft release shop:Shop --from DATA_DIR`" in run("-m wraft release shop:Shop")
+    if amends:
+        run("-m wraft release shop:Shop --amend")
+        assert "does not reproduce the state" in run(f"shop.py {key} 2")
+    else:
+        run("-m wraft release shop:Shop --from data")
+        assert run(f"shop.py {key} 2") == "12"
 
 
 def test_coordination_has_its_latest_release() -> None:

@@ -257,7 +257,7 @@ def test_a_change_that_could_lose_data_is_refused_with_advice(
     "changes",
     [
         {"Item": "Article", '"L"': '"L", "XL"'},
-        {"int = 1": "int = 2, to: str = ''"},
+        {"int = 1": "int = 1, to: str = ''"},
         {"# more": "tax: int = 0"},
         {"count": "number", "# more": convert('data["number"] = data.pop("count", 1)')},
         {"# more": "@command\n    def close(self, context: Context) -> None: ..."},

@@ -179,15 +179,15 @@ def begins_generation(term: Term) -> bool:
     return term > 0 and term == generation_of(term) << GENERATION_BITS
 
 
-def is_plausible_term(term: Term, own: Term, *, lacks_leader: bool = False) -> bool:
+def is_plausible_term(term: Term, own: Term, *, has_leader: bool = False) -> bool:
     """Whether a message's term is plausible, given the receiver's term ``own``.
 
     Accepting a bogus term could exhaust the range of terms, or spill into the next generation.
 
-    :param lacks_leader: the others may have accepted a barely plausible term and held elections
-        since, so the receiver must be able to follow them beyond the usual limit
+    :param has_leader: halves the limit. If this member accepts a barely plausible term, those that
+        then lose their leader must still be able to follow the next elections
     """
     generations = generation_of(term) - generation_of(own)
     start = generation_of(term) << GENERATION_BITS if generations else own
-    limit = 2 * MAX_TERM_LEAP if lacks_leader else MAX_TERM_LEAP
+    limit = MAX_TERM_LEAP // 2 if has_leader else MAX_TERM_LEAP
     return term - start <= limit and generations <= MAX_GENERATION_LEAP

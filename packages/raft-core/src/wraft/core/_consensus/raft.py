@@ -192,8 +192,9 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
 
     A message with an older term is ignored, but a request is answered with this member's term.
     """
-    is_plausible = is_plausible_term(message.term, raft.term, lacks_leader=raft.leader is None)
-    if not is_plausible or keepers.ignores_term(raft, sender):
+    if not is_plausible_term(message.term, raft.term, has_leader=raft.leader is not None):
+        return False
+    if keepers.ignores_term(raft, sender):
         return False
     if generation_of(message.term) != generation_of(raft.term):
         return removal.on_other_generation(raft, sender, message)

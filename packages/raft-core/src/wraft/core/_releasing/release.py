@@ -77,7 +77,7 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
 
 
 def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str], say: Say) -> None:
-    """Discard the State's releases that match a pattern, and add those that other folders have.
+    """Discard the State's releases that match a pattern, and restore missing or edited ones.
 
     :raises ReleaseError: a folder has none, or a pattern matches none
     """
@@ -94,8 +94,10 @@ def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str],
             found.append(copy.folder)
     own = [copy.folder for copy in copies_in(folder, home).values() if copy.app == app]
     discard_releases(own, discard, say)
+    edited = _edited(Releases(kind), may_be_edited=True) if found else {}
     for source in found:
-        if not (folder / source.name / "__init__.py").exists():
+        is_missing = not (folder / source.name / "__init__.py").exists()
+        if is_missing or source.name in edited:
             add_release(folder / source.name, read_release(source))
             say(f"restored {source.name}")
 

@@ -15,7 +15,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from wraft.core._state_machine.sources import Sources
+from wraft.core._state_machine.sources import Sources, root_of
 
 _Function = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 _Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
@@ -130,7 +130,7 @@ class _Selection:
         if name not in self._parsed:
             sources, self._parsed[name] = self._sources, None
             if name and (file := sources.file_of(name)):
-                relative = file.relative_to(sources.root)
+                relative = file.relative_to(root_of(name, file))
                 self._parsed[name] = _Module(name, relative, sources.read(file))
         return self._parsed[name]
 

@@ -114,8 +114,8 @@ class Releases:
         command = f"wraft release {self.code.state if self.code else 'STATE'}"
         if release in self.all:
             return (
-                f"{uses}, and this State has unreleased changes. No data is lost: put the released "
-                f"code back, or run `{command}`, and restart"
+                f"this State has unreleased changes. No data is lost: undo them, or run "
+                f"`{command}`, and restart"
             )
         if release.number > self.number:
             return f"{uses}, which this program lacks: update it, including its {RELEASES} folder"
@@ -141,7 +141,8 @@ class Releases:
         if copy.read().fingerprint() != self._expected(release):
             raise InvalidState(
                 f"{copy.folder} was edited, which could change existing data: restore it from "
-                "version control. If the edit is deliberate, run `wraft release --amend`"
+                f"version control, or with `wraft release {copy.state} --from DATA_DIR`. To change "
+                "the rules, edit only the State itself"
             )
 
     def is_amended_after(self, release: Release) -> bool:

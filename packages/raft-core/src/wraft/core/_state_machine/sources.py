@@ -1,11 +1,13 @@
 """Finds the source files of a State's author, and remembers them as they were imported.
 
 The author's modules are those of the State's package, and whatever lies next to that package or
-single module, unless an installer put it there.
+single module or elsewhere on ``sys.path``, unless an installer put it there.
 """
 
+import os
 import sys
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from types import ModuleType
 from typing import Final
@@ -32,16 +34,20 @@ class Sources:
         self.folder = self._path(package) if package else self._path(module).parent
         self.known: set[str] = set()
         """Other modules that count as the author's even if they are installed."""
-        self._is_installed = root.name.endswith("-packages") or any(root.glob("*.dist-info"))
+        self._all_roots = [root, *(Path(one).absolute() for one in sys.path)]
+        self._own_roots: list[Path] = []
+        if not _is_installed(root):
+            self._own_roots = [one for one in self._all_roots if not _is_installed(one)]
         self._imported: dict[Path, bytes] = {}
 
     def file_of(self, module: str) -> Path | None:
         """Return the file of a module, if it is the author's."""
-        if not self._may_own(module):
-            return None
-        path = self._path(module)
-        files = path / "__init__.py", path.with_name(f"{path.name}.py")
-        return next((one for one in files if one in self._imported or _is_file(one)), None)
+        for root in self._roots_for(module):
+            path = root.joinpath(*module.split("."))
+            for file in path / "__init__.py", path.with_name(f"{path.name}.py"):
+                if file in self._imported or _is_file(file):
+                    return file
+        return None
 
     def read(self, file: Path) -> bytes:
         """Return what a file had when it was imported, or else what it has now."""
@@ -49,24 +55,29 @@ class Sources:
 
     def remember(self, main: ModuleType) -> None:
         """Read the State's module and the author's other imported modules, once each."""
-        root = str(self.root)
+        roots = set(map(str, self._own_roots))
         for name, module in list(sys.modules.items()):
             file = vars(module).get("__file__") if type(module) is ModuleType else None
             if not file or not file.endswith(".py"):
                 continue
-            is_beside = file.startswith(root) and file[len(root) :].lstrip("/\\").startswith(
-                name.partition(".")[0]
-            )
-            if module is main or (is_beside and self._may_own(name)):
+            is_in_home = f"{name}.".startswith(f"{self.home}.")
+            root = file.rpartition(os.sep + name.replace(".", os.sep))[0]
+            if module is main or is_in_home or (root in roots and self._roots_for(name)):
                 with suppress(OSError):
                     if not _is_remembered(module):
                         _IMPORTED[module] = module.__spec__, Path(file).read_bytes()
                     self._imported[Path(file).absolute()] = _IMPORTED[module][1]
 
-    def _may_own(self, module: str) -> bool:
-        if f"{module}.".startswith(f"{self.home}.") or module in self.known:
-            return True
-        return not self._is_installed and module.partition(".")[0] not in {"wraft", "msgspec"}
+    def _roots_for(self, module: str) -> list[Path]:
+        """Return the folders in which a module of this name would be the author's."""
+        top = module.partition(".")[0]
+        if f"{module}.".startswith(f"{self.home}."):
+            return [self.root]
+        if module in self.known:
+            return self._all_roots
+        if top in {"wraft", "msgspec"}:
+            return []
+        return self._own_roots
 
     def _path(self, module: str) -> Path:
         return self.root.joinpath(*module.split("."))
@@ -92,6 +103,19 @@ def remember_sources(kind: type) -> None:
     """Call this during the import, because a deployment may replace the files afterwards."""
     if (module := sys.modules.get(kind.__module__)) and not _is_remembered(module):
         sources_of(kind)
+
+
+def root_of(module: str, file: Path) -> Path:
+    """Return the folder from which the module in this file is imported."""
+    path = file.parent if file.stem == "__init__" else file
+    return path.parents[module.count(".")]
+
+
+@cache
+def _is_installed(root: Path) -> bool:
+    if (root / "os.py").exists():  # the standard library
+        return True
+    return root.name.endswith("-packages") or any(root.glob("*.dist-info"))
 
 
 def _is_remembered(module: ModuleType) -> bool:
