@@ -82,7 +82,7 @@ async def test_the_jump_happens_once_and_on_all_members_alike() -> None:
     storage = await forced(storage)
     async with node_of(storage, network=network) as node:
         cluster = Cluster(node)
-        async with cluster.lock("lock"), node_of(MemoryStorage(), None, network, B) as joined:
+        async with cluster.lock("lock"), node_of(MemoryStorage(), network, B) as joined:
             revision = await cluster.put("a", "2")
             await eventually(lambda: joined.state == node.state)
         await node.admin.change_members(remove=[B])
