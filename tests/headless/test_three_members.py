@@ -88,8 +88,8 @@ def test_killed_members_return_with_their_data(cluster: Cluster) -> None:
 def test_the_cluster_key_is_in_no_log_or_data_directory(cluster: Cluster) -> None:
     for member in cluster.running:
         assert cluster.key not in member.log
-        for file in member.directory.iterdir():
-            assert file.is_socket() or cluster.key.encode() not in file.read_bytes()
+        for file in member.directory.rglob("*"):
+            assert not file.is_file() or cluster.key.encode() not in file.read_bytes()
 
 
 def test_a_cluster_key_cannot_have_a_second_cluster(cluster: Cluster) -> None:

@@ -101,7 +101,8 @@ async def with_apply(node: Node[Store], room: Room[Store]) -> None:
 @pytest.mark.slow
 def test_pyright_rejects_the_same_lines_as_mypy(tmp_path: Path) -> None:
     source, config = Path(__file__), tmp_path / "pyrightconfig.json"
-    config.write_text('{"enableTypeIgnoreComments": false}')
+    settings = {"enableTypeIgnoreComments": False, "extraPaths": [str(source.parents[2])]}
+    config.write_text(json.dumps(settings))
     pyright = source.parents[2] / "node_modules/.bin/pyright"
     run = subprocess.run(
         [pyright, "--outputjson", "--project", config, "--pythonpath", sys.executable, source],
