@@ -4,7 +4,6 @@ The author's modules are those of the State's package, and whatever lies next to
 single module or elsewhere on ``sys.path``, unless an installer put it there.
 """
 
-import os
 import sys
 from contextlib import suppress
 from functools import cache
@@ -55,13 +54,13 @@ class Sources:
 
     def remember(self, main: ModuleType) -> None:
         """Read the State's module and the author's other imported modules, once each."""
-        roots = set(map(str, self._own_roots))
+        roots = {root.as_posix() for root in self._own_roots}
         for name, module in list(sys.modules.items()):
             file = vars(module).get("__file__") if type(module) is ModuleType else None
             if not file or not file.endswith(".py"):
                 continue
             is_in_home = f"{name}.".startswith(f"{self.home}.")
-            root = file.rpartition(os.sep + name.replace(".", os.sep))[0]
+            root = file.replace("\\", "/").rpartition("/" + name.replace(".", "/"))[0]
             if module is main or is_in_home or (root in roots and self._roots_for(name)):
                 with suppress(OSError):
                     if not _is_remembered(module):
