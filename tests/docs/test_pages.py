@@ -22,8 +22,10 @@ def test_a_cluster_in_a_pytest(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(900)  # Two builds with brotli. `follow` fails sooner if one of them hangs.
 def test_a_page_of_your_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("XDG_CACHE_HOME", str(DOCS.parent / "build/caches"))
+    # Share the checkout's cache, instead of downloading and compiling everything again.
+    monkeypatch.setenv("XDG_CACHE_HOME", str(DOCS.parent / "build"))
     follow((DOCS / "tutorials/web_page.md").read_text(), tmp_path)
 
 
