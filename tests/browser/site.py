@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -85,8 +87,16 @@ class Site:
 
 
 def build_all() -> Path:
-    """Build the site that all browser tests share."""
-    return build_site(ROOT / "build/test-site", *APPS)
+    """Build the site that all browser tests share, once for all workers of a test run."""
+    folder = ROOT / "build/test-site"
+    stamp, run = folder.with_suffix(".run"), os.environ.get("PYTEST_XDIST_TESTRUNUID", "")
+    folder.parent.mkdir(exist_ok=True)
+    with stamp.open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not run or stamp.read_text() != run:
+            build_site(folder, *APPS)
+            stamp.write_text(run)
+    return folder
 
 
 def build_demo() -> Path:

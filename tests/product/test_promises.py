@@ -74,7 +74,8 @@ def test_plans_that_once_broke_a_promise_no_longer_do() -> None:
 
 @pytest.mark.slow
 def test_random_plans_break_no_promise() -> None:
-    simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 150").split())
+    """A sample. `make nightly` runs 1,000 new plans."""
+    simulate(*os.environ.get("PRODUCT_OPTIONS", "--seeds 50").split())
 
 
 @pytest.mark.slow
