@@ -212,6 +212,18 @@ def test_a_fingerprint_describes_the_code_that_was_imported(tmp_path: Path) -> N
         assert [one.hash for one in releases_of(shop).usable] == [FINGERPRINT]
 
 
+def test_an_import_inside_a_command_gets_the_code_of_the_fingerprint(tmp_path: Path) -> None:
+    shop = (
+        "class Shop:\n  def limit(self):\n    from generated_rules import LIMIT\n    return LIMIT"
+    )
+    write(tmp_path, {"generated_shop.py": shop, "generated_rules.py": "LIMIT = 5"})
+    with builds_in(tmp_path):
+        kind = import_module("generated_shop").Shop
+        releases_of(kind)
+        write(tmp_path, {"generated_rules.py": "LIMIT = 100"})
+        assert kind().limit() == 5
+
+
 def test_an_edited_copy_is_not_run(tmp_path: Path) -> None:
     with builds_in(write(tmp_path, FILES)):
         shop = import_module("generated_shop").Shop

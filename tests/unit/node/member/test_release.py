@@ -97,3 +97,12 @@ def test_replacing_text_in_every_file_does_not_rewrite_history(
 
 def test_coordination_has_its_latest_release() -> None:
     assert releases_of(Coordination).is_released, "run `make app-releases`, and commit the result"
+
+
+@pytest.mark.slow
+def test_a_state_that_could_never_be_released_stores_nothing(tmp_path: Path) -> None:
+    run = partial(run_in, tmp_path)
+    (tmp_path / "shop.py").write_text(SCRIPT.replace("+= 1", "+= len(__file__)"))
+    said = run(f"shop.py {run('-m wraft new')} 1 init")
+    assert "Shop could never be updated. shop.py uses __file__" in said
+    assert not (tmp_path / "data").exists()

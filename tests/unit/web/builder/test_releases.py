@@ -511,3 +511,36 @@ def test_a_release_does_not_copy_an_ignored_module(project: Project) -> None:
     optional = "try:\n    from store.local import KEY\nexcept ImportError:\n    KEY = ''\n\n"
     project.edit({"class Item": f"{optional}class Item", '"tea"': "KEY"}, "state.py")
     assert "git-ignored" in project.refusal()
+
+
+SHOUT = migrate(EACH_ITEM + 'item["title"] += "!"')
+
+
+def test_reverting_a_migration_needs_a_step_back(project: Project) -> None:
+    project.run()
+    project.edit({"# more": SHOUT})
+    project.run()
+    project.edit({SHOUT: "# more"})
+    assert "`migrate` was removed" in project.refusal()
+    back = migrate(EACH_ITEM + 'item["title"] = item["title"][:-1]', "version == 2")
+    project.edit({"# more": back})
+    assert "warning" not in project.run()
+
+
+@pytest.mark.parametrize("condition, warns", [("version < 2", True), ("version < 3", False)])
+def test_a_migration_that_misses_the_previous_release_is_reported(
+    project: Project, condition: str, warns: bool
+) -> None:
+    project.run()
+    project.edit({"tea": "milk"})
+    project.run()
+    project.edit({"# more": SHOUT.replace("version < 2", condition)})
+    assert ("if it has passed through release 2" in project.run()) == warns
+
+
+def test_a_changed_default_of_a_query_is_reported(project: Project) -> None:
+    query = "@query\n    def count(self, least: int = 0) -> int: return least"
+    project.edit({"Context, command": "Context, command, query", "# more": query})
+    project.run()
+    project.edit({"least: int = 0": "least: int = 2"})
+    assert "rely on the default least=0 of the query `count`" in project.run()

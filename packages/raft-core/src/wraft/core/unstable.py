@@ -82,7 +82,12 @@ if TYPE_CHECKING:
     from wraft.core._observability.fault_tolerance import Level, describe_fault_tolerance
     from wraft.core._releasing import ReleaseError
     from wraft.core._releasing.folder import discard_releases, discarded_in, write_files
-    from wraft.core._releasing.release import Mode, release_state, restore_releases
+    from wraft.core._releasing.release import (
+        Mode,
+        check_releasable,
+        release_state,
+        restore_releases,
+    )
     from wraft.core._state_machine.codec import Codec
     from wraft.core._state_machine.conversion import Converter
     from wraft.core._state_machine.copying import copy_of
@@ -129,7 +134,7 @@ else:
         "_observability.fault_tolerance": ["Level", "describe_fault_tolerance"],
         "_releasing": ["ReleaseError"],
         "_releasing.folder": ["discard_releases", "discarded_in", "write_files"],
-        "_releasing.release": ["Mode", "release_state", "restore_releases"],
+        "_releasing.release": ["Mode", "check_releasable", "release_state", "restore_releases"],
         "_state_machine.codec": ["Codec"],
         "_state_machine.conversion": ["Converter"],
         "_state_machine.copying": ["copy_of"],

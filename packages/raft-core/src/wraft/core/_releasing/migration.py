@@ -27,6 +27,7 @@ from wraft.core._state_machine.stored import (
     StateDecoder,
     is_array,
 )
+from wraft.core._state_machine.values import difference
 from wraft.core.interfaces import SnapshotState
 
 _MIGRATE: Final = """. For example:
@@ -89,6 +90,9 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
                     "Compute new values only from `data` and constants, and sort any sets"
                 )
         _check_states(old.state, old.number, StateDecoder(kind, number), say)
+    for previous in _latest(earlier, number):
+        for old in _latest(earlier, previous.number):
+            _compare_routes(old, previous, release, say)
     for data, _ in _states(new):  # as the next release will
         with suppress(SchemaMismatch):
             migrated = StateDecoder(kind, number + 1).fit(msgpack.decode(data), number)
@@ -107,6 +111,45 @@ def check_app_name(name: str, kind: type) -> None:
             f'Existing data belongs to the app "{name}". To keep that name, add this to '
             f'{kind.__name__}: app_name: ClassVar[str] = "{name}"'
         )
+
+
+def _latest(releases: Sequence[Loaded], before: int) -> list[Loaded]:
+    """Return the release that precedes a number. Merged branches may each have one."""
+    number = max((one.number for one in releases if one.number < before), default=0)
+    return [one for one in releases if one.number == number]
+
+
+def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> None:
+    """Data should end up the same whether or not it was migrated by the previous release.
+
+    It does not after a migration was reverted, or was made on only one of two merged branches.
+    """
+    if isinstance(previous.state, SnapshotState):
+        return
+    if not (hasattr(previous.state, "migrate") or hasattr(new.state, "migrate")):
+        return
+    first, second = (StateDecoder(type(one.state), one.number) for one in (previous, new))
+    for data, _ in _states(old.state):
+        try:
+            direct = second.decode(data, old.number)
+            stepwise = second.decode(
+                msgpack.encode(first.decode(data, old.number)), previous.number
+            )
+        except DecodeError:
+            continue  # Made-up values, or the bug that the new release corrects.
+        if not (found := difference(direct, stepwise, type(new.state).__name__)):
+            continue
+        problem = (
+            f"with made-up data of release {old.number}, {found} if it has passed through "
+            f"release {previous.number}"
+        )
+        if not hasattr(new.state, "migrate"):
+            raise ReleaseError(
+                f"`migrate` was removed, but it has already converted data: {problem}. Keep it, or "
+                f"let it convert that data back under `if version == {previous.number}:`"
+            )
+        say(f"warning: {problem}. Check the conditions on `version` in `migrate` before you deploy")
+        return
 
 
 def _compare_types(old: Any, new: Any) -> None:
@@ -201,12 +244,16 @@ def _defaults(kind: type, command: Any) -> dict[str, object]:
     """Return the defaults of a command's parameters, as builtins."""
     if not (methods := commands_of(kind)) or command.get("type") not in methods:
         return {}
+    return _defaults_of(methods[command["type"]].call_type)
+
+
+def _defaults_of(call_type: Any) -> dict[str, object]:
     return {
         field.encode_name: msgspec.to_builtins(
             field.default_factory() if field.default is msgspec.NODEFAULT else field.default,
             order="deterministic",
         )
-        for field in msgspec.structs.fields(methods[command["type"]].call_type)
+        for field in msgspec.structs.fields(call_type)
         if not field.required
     }
 
@@ -250,6 +297,14 @@ def _warn_of_clients(old: Loaded, kind: type, say: Say) -> None:
     for name, query in queries_of(type(old.state)).items():
         if name not in queries or not _fits(query.call_type, queries[name].call_type):
             say(f"warning: clients of release {old.number} can no longer call the query `{name}`")
+            continue
+        defaults = _defaults_of(queries[name].call_type)
+        for parameter, default in _defaults_of(query.call_type).items():
+            if parameter not in defaults or defaults[parameter] != default:
+                say(
+                    f"warning: clients of release {old.number} rely on the default "
+                    f"{parameter}={default!r} of the query `{name}`, even if they pass that value"
+                )
     before = {**commands_of(type(old.state)), **queries_of(type(old.state))}
     for name, method in {**commands_of(kind), **queries}.items():
         if name in before and not _fits(method.result_type, before[name].result_type):

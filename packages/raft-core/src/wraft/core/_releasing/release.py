@@ -70,10 +70,16 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
             say(f"{title} has no changes since release {releases.number}")
     elif mode != "check":
         release, files = Release(releases.next_number, code.fingerprint()), releases.files(amends)
+        check_releasable(code)
         _check_copy(code, files, home)
         check_migration(earlier, Loaded(release.number, state), say)
         add_release(folder / release_name(release), files)
         say(f"made release {release.number} of {title}: commit {folder}")
+        if amends:
+            say(
+                "warning: members will replay their logs with the amended code, and lose any write "
+                "that it refuses. Back up, and stop ALL processes before you start one with it"
+            )
 
 
 def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str], say: Say) -> None:
@@ -87,7 +93,7 @@ def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str],
         if not (copies := copies_in(other / RELEASES, home)):
             raise ReleaseError(
                 f"--from {other}: it has no copy of the code. Use the data directory of a member "
-                "that ran the earlier code"
+                "that ran the earlier code, or check that code out and release it first"
             )
         for copy in copies.values():
             check_app_name(copy.app, kind)
@@ -146,8 +152,8 @@ def _edited(releases: Releases, *, may_be_edited: bool) -> dict[str, str]:
     return edited
 
 
-def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
-    """Reject code that would behave differently in the copy."""
+def check_releasable(code: Code) -> None:
+    """:raises ReleaseError: the code would evidently behave differently in a saved copy"""
     for path, text in code.files.items():
         if found := _VIEW_IMPORT.search(text):
             raise ReleaseError(
@@ -159,6 +165,9 @@ def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
                 f"{path} uses {found[0]}, which would behave differently in the saved copy of the "
                 "State. Write data and text as Python constants, and use `import` statements"
             )
+
+
+def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         write_files(Path(scratch), files)
         _load(copy := Copy(Path(scratch), home), "The copy of the State")

@@ -34,6 +34,8 @@ class Code(NamedTuple):
     """The class, "module:Class"."""
     files: Mapping[str, str]
     """The modules by file name, such as "shop/state.py". They import each other relatively."""
+    deferred: tuple[str, ...] = ()
+    """The modules that a function imports when it runs. Only ``extract`` finds them."""
 
     def fingerprint(self) -> str:
         """Return a hash that ignores layout, Python's version, and the name of the module."""
@@ -61,7 +63,8 @@ def extract(sources: Sources, name: str) -> Code | None:
         return None
     selection.use_global(main, outermost)
     selection.keep_modifications()
-    return Code(f"{sources.module}:{name}", selection.files())
+    deferred = tuple(sorted(selection.deferred - {sources.module}))
+    return Code(f"{sources.module}:{name}", selection.files(), deferred)
 
 
 def module_of(file: str) -> str:
@@ -124,6 +127,7 @@ class _Selection:
         self._followed: set[tuple[_Module, str]] = set()
         self._used = set(_DECIMAL_CONTEXT)
         """The paths of the globals that kept statements use."""
+        self.deferred: set[str] = set()
 
     def module(self, name: str) -> _Module | None:
         """Return a module, if it is the author's."""
@@ -218,6 +222,8 @@ class _Selection:
                 path = alias.name if isinstance(node, ast.Import) else module.target(node, alias)
                 if imported := self._split(path)[0]:
                     self._include(imported)
+                    if node not in _executed(statement):
+                        self.deferred.add(imported.name)
                 if node is not statement:
                     self._use(path)
 

@@ -14,6 +14,7 @@ import logging
 import re
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from functools import cache
 from importlib import import_module
 from importlib.util import module_from_spec, spec_from_file_location
@@ -86,7 +87,9 @@ class Releases:
             if self.copies:
                 sources.known.update(_modules_in(self.copies[next(reversed(self.copies))]))
             self.code = extract(sources, kind.__qualname__)
-        if not is_copy and self.code is None:
+        if self.code is not None:
+            _import_deferred(self.code)
+        elif not is_copy:
             _log.warning("%s has no source file, so edits to it are not detected", kind.__name__)
         self.all = tuple(self.copies)
         """The saved releases, oldest first."""
@@ -215,6 +218,13 @@ def read_release(folder: Path) -> dict[str, str]:
     """Return the files of a saved release by their paths in its folder."""
     paths = sorted(folder.rglob("*.py"))
     return {one.relative_to(folder).as_posix(): one.read_text(encoding="utf-8") for one in paths}
+
+
+def _import_deferred(code: Code) -> None:
+    """By the time a command imports a module, a deployment may have replaced its file."""
+    for module in code.deferred:
+        with suppress(Exception):  # The user's code, which then fails in that command.
+            import_module(module)
 
 
 def _modules_in(copy: Copy) -> set[str]:

@@ -89,6 +89,8 @@ def check_cluster(report: Report) -> Finding:
         advice = f"Run `wraft doctor` on {status.peers.in_cluster[0]}: it is in the cluster."
     elif not status.term:
         advice = "Start the other members. If there has never been a cluster, run `wraft init`."
+    elif status.state.outdated_members:
+        advice = f"Run `wraft doctor` on {status.state.outdated_members[0]}, which applies nothing."
     else:
         advice = "Start the other members."
     return Finding("cluster", summary, advice)
@@ -182,7 +184,7 @@ def check_versions(report: Report) -> Finding:
     if status.state.error is not None:
         advice = "Update the program of this member."
         if status.comparison.replay_differs:
-            advice = "If another member has the recorded state, it repairs this one."
+            advice = "See 'When a replay differs' in docs/explanation/corruption.md."
         return Finding("versions", f"{status.state.error}.", advice)
     errors = status.peers.incompatible.items()
     if text := " ".join(f"{peer}: {error}" for peer, error in errors if not is_keeper(peer)):

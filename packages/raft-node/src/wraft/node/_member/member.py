@@ -16,16 +16,18 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Self
 from msgspec.structs import replace
 
 from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
-from wraft.core.errors import Removed
+from wraft.core.errors import InvalidState, Removed
 from wraft.core.interfaces import S_co
 from wraft.core.memory import MemoryStorage
 from wraft.core.status import CorruptState
 from wraft.core.unstable import (
     RELEASES,
+    ReleaseError,
     check_flag,
     check_methods,
     check_node_id,
     check_number,
+    check_releasable,
     check_type,
     cluster_release,
     release_name,
@@ -185,6 +187,7 @@ class Member(Generic[S_co]):
                 state=self.state_reference,
             )
             if self.data_directory is not None:
+                _require_releasable(type(self._state))
                 directory = DataDirectory.open(self.data_directory, create=True)
                 stack.callback(directory.close)
                 identity = directory.match_identity(identity)
@@ -292,6 +295,15 @@ class Member(Generic[S_co]):
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""
         return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
+
+
+def _require_releasable(kind: type) -> None:
+    """Refuse to store data with code that could never be updated."""
+    if (code := releases_of(kind).code) is not None:
+        try:
+            check_releasable(code)
+        except ReleaseError as error:
+            raise InvalidState(f"{kind.__name__} could never be updated. {error}") from None
 
 
 def _keep_code(
