@@ -1,8 +1,9 @@
 """What stored lists, open lists and writes cost a keeper. For Linux.
 
 The keeper is one process of `wraft introducer --keep`. An open list has one window, which leads and
-sends one heartbeat a second, as an idle leader does. A write is compared with its floor: a ping to
-the same process, and the sync of one page in a file.
+passes one heartbeat a second to a real connection. It is measured both quiet, as when it is alone,
+and with every heartbeat sent, as when other windows are open. A write is compared with its floor: a
+ping to the same process, and the sync of one page in a file.
 
 With `--viewers`, it measures only what viewers cost a writer. They run in a process of their own,
 and neither decrypt nor apply, because real ones are on other devices.
@@ -24,7 +25,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from tools.harness.introducer import IntroducerProcess
-from tools.harness.keeper_client import KeeperClient, room_key
+from tools.harness.keeper_client import KeeperClient
 from tools.harness.postgresql import Postgresql
 from wraft.cli.unstable.open_files import raise_file_limit
 from wraft.core._keeper import Keeper
@@ -33,7 +34,11 @@ from wraft.core._wire.messages import AppendEntries, Header
 from wraft.keeper import Limits
 from wraft.keeper._copies import Transaction
 from wraft.keeper._group_commit import SECONDS_IN_DAY, open_database
-from wraft.transport.keeper._frames import room_of
+from wraft.transport.common import Kind, new_key
+from wraft.transport.keeper._connection import KeeperConnection, KeeperInfo, Owner
+from wraft.transport.keeper._quiet import QUIET_SECONDS
+from wraft.transport.keeper._transport import _SETTINGS
+from wraft.transport.keeper.native import NativePlatform
 
 ENTRY_BYTES: Final = 150
 """An item of a list, with its session and its encryption."""
@@ -59,8 +64,8 @@ class Cost(NamedTuple):
     cores: float
 
 
-def fill(location: str, lists: int, with_keys: int, entries: int) -> int:
-    """Store lists; clients can open the first `with_keys`. Return the bytes of the database."""
+def fill(location: str, lists: int, entries: int) -> int:
+    """Store lists, and return the bytes of the database."""
     data = os.urandom(ENTRY_BYTES)
     log = tuple(Entry(index + 1, 1, COMMAND, data) for index in range(entries))
     request, today = AppendEntries(1, 0, 0, entries, log), int(time.time() // SECONDS_IN_DAY)
@@ -68,12 +73,7 @@ def fill(location: str, lists: int, with_keys: int, entries: int) -> int:
     batch = 1000 if is_sqlite else _BATCH
     with contextlib.closing(open_database(location)) as database:
         for first in range(0, lists, batch):
-            rooms = [
-                bytes.fromhex(room_of(room_key(number).public_key().public_bytes_raw()))
-                if number < with_keys
-                else os.urandom(32)
-                for number in range(first, min(first + batch, lists))
-            ]
+            rooms = [os.urandom(32) for _ in range(min(batch, lists - first))]
             transaction = Transaction(database, _LIMITS, rooms, today=today)
             for room in rooms:
                 transaction.create(room).answer(Keeper(), "ann", Header("cluster"), request, 0)
@@ -159,48 +159,60 @@ async def measure_write(port: int, room: int, folder: Path) -> str:
     )
 
 
-class OpenLists:
-    """Idle leaders. They connect at the beginning of `run`, and then send heartbeats."""
+class OpenLists(Owner):
+    """Idle leaders. They connect within `spread` seconds, so that their timers are out of step."""
 
-    def __init__(self, port: int, count: int) -> None:
-        self.heartbeats = 0
+    def __init__(self, port: int, count: int, spread: float) -> None:
+        self.may_go_quiet = True
+        self.replies = 0
         self.all_open = asyncio.Event()
-        self._port = port
+        self._info = KeeperInfo(f"ws://127.0.0.1:{port}")
         self._count = self._missing = count
-        self._entering = asyncio.Semaphore(_BATCH)
+        self._spread = spread
+
+    def on_reply(self, _keeper: KeeperConnection, _payload: bytes, /) -> None:
+        self.replies += 1
 
     async def run(self) -> None:
         async with asyncio.TaskGroup() as group:
-            for room in range(self._count):
-                group.create_task(self._lead(room))
+            for _ in range(self._count):
+                group.create_task(self._lead())
 
-    async def _lead(self, room: int) -> None:
-        async with contextlib.AsyncExitStack() as stack:
-            async with self._entering:
-                ann = await stack.enter_async_context(KeeperClient(self._port, room))
-                await ann.enter()
-                await ann.read()
+    async def _lead(self) -> None:
+        await asyncio.sleep(random.uniform(0, self._spread))
+        connection = KeeperConnection(
+            self._info,
+            self,
+            platform=NativePlatform(),
+            cluster_key=new_key(kind=Kind.KEPT),
+            token="",
+            settings=_SETTINGS,
+        )
+        connection.start("ann")
+        try:
+            await connection.create_copy()
             self._missing -= 1
             if not self._missing:
                 self.all_open.set()
-            due = time.monotonic() + random.random()
             while True:
-                await asyncio.sleep(due - time.monotonic())
-                due = max(due + 1, time.monotonic())
-                await ann.append()
-                self.heartbeats += 1
+                heartbeat = AppendEntries(1, 0, 0, 0, (), idle=self.may_go_quiet)
+                connection.request(Header("cluster"), heartbeat, 64)
+                await asyncio.sleep(1)
+        finally:
+            connection.close()
+            await connection.wait_closed()
 
 
 async def measure(location: str, folder: Path, options: argparse.Namespace) -> None:
     """Print all figures."""
     lists, count, seconds = options.lists, options.open, options.seconds
     with running(location, count) as process:
-        empty = await watch(process, seconds)
+        empty = await watch(process, min(seconds, 5))
     print(f"no list: {empty.memory / 1e6:.1f} MB, {empty.cores:.2%} of a core", flush=True)
 
-    disk = fill(location, lists, count, options.entries)
+    disk = fill(location, lists, options.entries)
     with running(location, count) as process:
-        closed = await watch(process, seconds)
+        closed = await watch(process, min(seconds, 5))
         print(
             f"{lists:,} closed lists of {options.entries} entries: {closed.memory / 1e6:.1f} MB,"
             f" {closed.cores:.2%} of a core, {disk / lists / 1000:.1f} KB of disk each"
@@ -208,27 +220,28 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
         print(f"a write: {await measure_write(process.port, lists, folder)}", flush=True)
 
         async with asyncio.TaskGroup() as group:
-            leaders = OpenLists(process.port, count)
+            leaders = OpenLists(process.port, count, min(seconds, QUIET_SECONDS))
             task = group.create_task(leaders.run())
             await leaders.all_open.wait()
-            await asyncio.sleep(1)
-            before = leaders.heartbeats
-            opened = await watch(process, seconds)
-            rate = (leaders.heartbeats - before) / seconds
-            print(
-                f"{count:,} open lists: {opened.memory / 1e6:.1f} MB, {opened.cores:.0%} of a core,"
-                f" {rate:,.0f} heartbeats per second"
-            )
-            if rate < 0.9 * count:
-                print("  too few heartbeats: the machine is too busy for the keeper or its clients")
-            print(f"a write meanwhile: {await measure_write(process.port, lists, folder)}")
+            await asyncio.sleep(seconds)  # Each connection first asks for the size of its copy.
+            for name in "quiet", "with every heartbeat":
+                leaders.may_go_quiet, leaders.replies = name == "quiet", 0
+                opened = await watch(process, seconds)
+                print(
+                    f"{count:,} open lists, {name}: {opened.memory / 1e6:.1f} MB,"
+                    f" {opened.cores:.1%} of a core,"
+                    f" {opened.cores / count * 1e6:.0f} µs per list and second"
+                )
+                if leaders.replies < 0.9 * count * seconds:
+                    print("  too few heartbeats: the machine is too busy")
+                print(f"a write meanwhile: {await measure_write(process.port, lists, folder)}")
             task.cancel()
 
     windows = 1_000_000 * OPEN_PART
-    each_memory, each_cores = (opened.memory - closed.memory) / count, opened.cores / rate
+    each_memory, each_cores = (opened.memory - closed.memory) / count, opened.cores / count
     processes = math.ceil(2 * windows * each_cores)
     print(
-        f"a million lists, {OPEN_PART:.0%} of them open:\n"
+        f"a million lists, {OPEN_PART:.0%} of them open and none quiet:\n"
         f"  disk: 1,000,000 x {disk / lists / 1000:.1f} KB = {disk / lists / 1000:.1f} GB\n"
         f"  processor: {windows:,.0f} heartbeats per second x {each_cores * 1e6:.0f} µs ="
         f" {windows * each_cores:.1f} cores, so {processes} processes at half load\n"
@@ -299,7 +312,7 @@ def main() -> None:
     parser.add_argument("--lists", type=int, default=100_000, help="stored (%(default)s)")
     parser.add_argument("--entries", type=int, default=10, help="in each list (%(default)s)")
     parser.add_argument("--open", type=int, default=2000, help="open lists (%(default)s)")
-    parser.add_argument("--seconds", type=float, default=5, help="of each watch (%(default)s)")
+    parser.add_argument("--seconds", type=float, default=40, help="of each watch (%(default)s)")
     parser.add_argument("--viewers", type=int, default=0, help="of one list, for example 200")
     parser.add_argument(
         "--postgresql",
@@ -307,8 +320,8 @@ def main() -> None:
         help="instead of SQLite; its own memory and processor time are not counted",
     )
     options = parser.parse_args()
-    if not 1 <= options.open <= options.lists or options.seconds < 1:
-        parser.error("--open must be from 1 to --lists, and --seconds at least 1")
+    if min(options.open, options.lists, options.seconds) < 1:
+        parser.error("--open, --lists and --seconds must be at least 1")
     raise_file_limit(options.open + options.viewers + 100)
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))

@@ -6,13 +6,22 @@ import multiprocessing
 from functools import partial
 from unittest.mock import patch
 
-from tests.product.latency import NEAR, Scenario, open_list, run, write
+from tests.product.latency import FAR, NEAR, Line, Scenario, elections, open_list, run, write
+from tests.product.oracle import claims_server
+from tests.product.virtual.browser import VirtualDevice
 from tests.product.virtual.network import Endpoint, _DataChannel
 from tests.product.virtual.world import VirtualWorld
+from wraft.keeper import KeeperServer
 
 _ROUND_TRIP = 0.6
 _HEADERS = 130
 """Bytes that the network adds to a message, including its share of acknowledgements."""
+
+
+async def write_when_open(device: VirtualDevice) -> None:
+    while not (await device.look()).find("<form"):  # noqa: ASYNC110
+        await asyncio.sleep(0.05)
+    await write(device)
 
 
 async def first_save(world: VirtualWorld) -> None:
@@ -24,9 +33,7 @@ async def first_save(world: VirtualWorld) -> None:
         device.line = _ROUND_TRIP, _ROUND_TRIP
         await device.open(link)
         opened = clock() + _ROUND_TRIP / 2
-        while not (await device.look()).find("<form"):  # noqa: ASYNC110
-            await asyncio.sleep(0.05)
-        await write(device)
+        await write_when_open(device)
         trips = round((clock() - opened) / _ROUND_TRIP)
         print(f"A device that is {name} saves {trips} round trips after its WebSocket opens")
         assert trips <= (6 if name == "new" else 5)  # A new one first adds itself as a member.
@@ -57,6 +64,63 @@ async def an_idle_leader_dies(delay: float, world: VirtualWorld) -> None:
     assert seconds < 4.5  # the longest idle election timeout, and the election
 
 
+async def a_lone_window_goes_quiet(world: VirtualWorld) -> None:
+    [device] = await open_list(world, "kept", NEAR)
+    await asyncio.sleep(20)
+    before, on_frame = elections(), KeeperServer.on_frame
+    with patch.object(KeeperServer, "on_frame", autospec=True, side_effect=on_frame) as frames:
+        for _ in range(120):
+            await asyncio.sleep(1)
+            assert claims_server(await device.look())
+    print(f"A lone, idle window sends its keeper {frames.call_count / 2:g} frames a minute")
+    assert frames.call_count <= 6
+    assert await write(device) < 2 * NEAR[0]
+    assert elections() == before
+
+
+async def a_quiet_window_loses_its_keeper(world: VirtualWorld, *, writes: bool) -> None:
+    [device] = await open_list(world, "kept", NEAR)
+    await asyncio.sleep(6)  # A quiet period has just begun.
+    await device.set_connectivity("dead")
+    pending = [asyncio.create_task(write(device))] if writes else []
+    seconds = 0
+    while "The server is not connected" not in (await device.look()).text:
+        await asyncio.sleep(1)
+        seconds += 1
+        assert not (writes and claims_server(await device.look()))
+    print(f"A quiet window reports a dead connection after {seconds} s, {writes=}")
+    assert seconds <= (11 if writes else 31)
+    await device.set_connectivity("online")
+    await asyncio.gather(*pending)
+
+
+async def a_quiet_window_gets_company(fate: str, line: Line, world: VirtualWorld) -> None:
+    [quiet] = await open_list(world, "kept", line)
+    newcomer, clock = world.new_device(), asyncio.get_running_loop().time
+    newcomer.line = 0.2, 0.2
+    for name in "new", "returning":
+        before = elections()
+        await quiet.set_connectivity("dead" if fate == "dead" else "online")
+        await quiet.set_frozen(frozen=fate == "frozen")
+        await asyncio.sleep(3)  # For this long, a newcomer would wait for any idle leader.
+        started = clock()
+        await newcomer.open(quiet.fragment or "")
+        await write_when_open(newcomer)
+        seconds, changes = clock() - started, elections() - before
+        print(f"A quiet window is {fate}, {line}: a {name} one saves in {seconds:.2f} s")
+        if fate == "alive" and line is NEAR:
+            assert changes == 0
+            assert seconds < 2
+        else:
+            assert changes == 1
+            assert seconds < 1.8  # as if nobody else were there
+        await quiet.set_connectivity("online")
+        await quiet.set_frozen(frozen=False)
+        await write(quiet, quiet, newcomer)
+        await newcomer.close()
+        await asyncio.sleep(25)
+
+
 async def relayed_devices_back_off(world: VirtualWorld) -> None:
     with patch.object(_DataChannel, "take_answer") as attempts:
         await open_list(world, "kept", NEAR, NEAR)
@@ -71,6 +135,10 @@ SCENARIOS: list[Scenario] = [
     first_save,
     idle_traffic,
     *(partial(an_idle_leader_dies, delay) for delay in (0.0, 0.5, 1.0, 1.5)),
+    a_lone_window_goes_quiet,
+    *(partial(a_quiet_window_loses_its_keeper, writes=writes) for writes in (False, True)),
+    *(partial(a_quiet_window_gets_company, fate, NEAR) for fate in ("alive", "dead", "frozen")),
+    partial(a_quiet_window_gets_company, "alive", FAR),
     relayed_devices_back_off,
 ]
 

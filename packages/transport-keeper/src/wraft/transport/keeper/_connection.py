@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from wraft.core import OperationRefused
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.unstable import (
+    AppendEntries,
     AppendReply,
     FetchLog,
     FetchReply,
@@ -50,6 +51,7 @@ from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
 from wraft.transport.common.unstable.time_share import LeakyBucket
 from wraft.transport.keeper import _frames as frames
 from wraft.transport.keeper._platform import Flooded, Platform, Socket, Unsupported
+from wraft.transport.keeper._quiet import IdleHeartbeat
 from wraft.transport.keeper._sealing import (
     Forged,
     LogKey,
@@ -218,6 +220,8 @@ class KeeperConnection:
         self._task: asyncio.Task[None] | None = None
         self._is_closing = self._has_answered = False
         self._liveness = self._new_liveness()
+        self._heartbeat: IdleHeartbeat | None = None
+        """The latest request, if it was an idle leader's heartbeat."""
         self._reason = ""
         """The reason code of the current error."""
         self._reported_at = 0.0
@@ -252,6 +256,15 @@ class KeeperConnection:
         keeper_id = self.info.keeper_id
         if keeper_id is None or self.buffered > self._settings.send_limit:
             return False
+        heartbeat = self._heartbeat
+        if not (isinstance(request, AppendEntries) and request.idle and not request.entries):
+            self._heartbeat = None
+        elif heartbeat is None or (heartbeat.header, heartbeat.request) != (header, request):
+            self._heartbeat = IdleHeartbeat(header, request)
+        elif reply := heartbeat.recent_reply():
+            self._liveness.received = True  # A keeper that was not asked is not silent.
+            asyncio.get_running_loop().call_soon(self._owner.on_reply, self, reply)
+            return True
 
         async def seal() -> frames.Raft:
             sealed = await seal_request(self._log_key, header, request)
@@ -429,14 +442,16 @@ class KeeperConnection:
 
     async def _watch(self) -> None:
         """Return when the keeper is silent for too long."""
-        rounds = 0
+        rounds, heartbeat_at_ping = 0, None
         while True:
             await asyncio.sleep(self._settings.ping_interval)
             now, rounds = time.monotonic(), rounds + 1
             verdict = self._liveness.end_round(now)
             if verdict is Verdict.DEAD:
                 return
-            if verdict is Verdict.PING or rounds % _ROUNDS_BETWEEN_PINGS == 0:
+            may_have_grown = self._heartbeat is None or self._heartbeat is not heartbeat_at_ping
+            if verdict is Verdict.PING or (may_have_grown and rounds % _ROUNDS_BETWEEN_PINGS == 0):
+                heartbeat_at_ping = self._heartbeat
                 self.send(frames.Ping())
             if self.info.error and now - self._reported_at > _ERROR_LIFETIME:
                 self._update(error=None)
@@ -466,6 +481,8 @@ class KeeperConnection:
                 frame = frames.decode_keeper_frame(data)
             self._liveness.received = self._has_answered = True
             self.failure = ""
+            if self._heartbeat is not None:
+                self._heartbeat.forget_reply()
             if isinstance(frame, frames.Rejection):
                 self._report(frame.reason, f"{self.name} rejected the request: {frame.printable}")
             elif frame is not None and isinstance(frame, expected):
@@ -488,8 +505,7 @@ class KeeperConnection:
                     case frames.Copy() as copy:
                         self._on_copy(copy)
                     case frames.Peers(members):
-                        self.peers = members
-                        self._update()
+                        self._on_peers(members)
                     case frames.Raft(keeper_id, payload) if keeper_id == self.info.keeper_id:
                         await self._on_reply(payload)
                         if len(payload) > _SMALL and self._fetches:
@@ -502,6 +518,13 @@ class KeeperConnection:
             except (Forged, MalformedMessage, UnsupportedVersion):
                 self._report_forgery()
 
+    def _on_peers(self, members: dict[str, int]) -> None:
+        if members and not self.peers and self._heartbeat is not None:
+            # The newcomer is about to ask the keeper whether it hears a leader.
+            self.request(self._heartbeat.header, self._heartbeat.request, 64)
+        self.peers = members
+        self._update()
+
     def _on_copy(self, copy: frames.Copy) -> None:
         if self.info.only_relays:
             copy = frames.Copy(None, 0, 0, 0)
@@ -511,7 +534,7 @@ class KeeperConnection:
         info = self.info
         is_new = not info.connected or copy.keeper_id != info.keeper_id
         if is_new:
-            self._match_index = 0
+            self._match_index, self._heartbeat = 0, None
             self._inquiries = dict.fromkeys(self._inquiries)
         is_over = is_new and self._reason != _FORGED
         self._update(
@@ -545,4 +568,7 @@ class KeeperConnection:
             if has_grown and self.info.error and self._reason in _NO_SPACE:
                 self._update(error=None)
         opened = await open_reply(self._log_key, header, reply)
-        self._owner.on_reply(self, encode_message(opened, encode_header(header)))
+        encoded = encode_message(opened, encode_header(header))
+        if self._heartbeat is not None and isinstance(reply, AppendReply) and not self.peers:
+            self._heartbeat.on_reply(reply, encoded)
+        self._owner.on_reply(self, encoded)
