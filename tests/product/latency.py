@@ -34,6 +34,8 @@ async def open_list(world: VirtualWorld, kind: str, *lines: Line) -> list[Virtua
     devices = [world.new_device() for _ in lines]
     for device, line in zip(devices, lines, strict=True):
         device.line = line
+        if device is not devices[0]:
+            await write(devices[0])  # A nearer newcomer would take over from a quiet leader.
         await device.open(devices[0].fragment or f"#new-{kind}")
         await asyncio.sleep(1)
         await write(devices[0])

@@ -108,7 +108,7 @@ async def a_quiet_window_gets_company(fate: str, line: Line, world: VirtualWorld
         await write_when_open(newcomer)
         seconds, changes = clock() - started, elections() - before
         print(f"A quiet window is {fate}, {line}: a {name} one saves in {seconds:.2f} s")
-        if fate == "alive" and line is NEAR:
+        if fate == "alive" and line == NEAR:
             assert changes == 0
             assert seconds < 2
         else:
