@@ -206,6 +206,19 @@ class OpenLists(Owner):
 async def measure(location: str, folder: Path, options: argparse.Namespace) -> None:
     """Print all figures."""
     lists, count, seconds = options.lists, options.open, options.seconds
+
+    async def watch_open(leaders: OpenLists, name: str) -> Cost:
+        leaders.replies = 0
+        cost = await watch(process, seconds)
+        print(
+            f"{count:,} open lists, {name}: {cost.memory / 1e6:.1f} MB, {cost.cores:.1%} of a core,"
+            f" {cost.cores / count * 1e6:.0f} µs per list and second"
+        )
+        if leaders.replies < 0.9 * count * seconds:
+            print("  too few heartbeats: the machine is too busy for the keeper or its clients")
+        print(f"a write meanwhile: {await measure_write(process.port, lists, folder)}")
+        return cost
+
     with running(location, count) as process:
         empty = await watch(process, min(seconds, 5))
     print(f"no list: {empty.memory / 1e6:.1f} MB, {empty.cores:.2%} of a core", flush=True)
@@ -224,17 +237,9 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
             task = group.create_task(leaders.run())
             await leaders.all_open.wait()
             await asyncio.sleep(seconds)  # Each connection first asks for the size of its copy.
-            for name in "quiet", "with every heartbeat":
-                leaders.may_go_quiet, leaders.replies = name == "quiet", 0
-                opened = await watch(process, seconds)
-                print(
-                    f"{count:,} open lists, {name}: {opened.memory / 1e6:.1f} MB,"
-                    f" {opened.cores:.1%} of a core,"
-                    f" {opened.cores / count * 1e6:.0f} µs per list and second"
-                )
-                if leaders.replies < 0.9 * count * seconds:
-                    print("  too few heartbeats: the machine is too busy")
-                print(f"a write meanwhile: {await measure_write(process.port, lists, folder)}")
+            await watch_open(leaders, "quiet")
+            leaders.may_go_quiet = False
+            opened = await watch_open(leaders, "with every heartbeat")
             task.cancel()
 
     windows = 1_000_000 * OPEN_PART
