@@ -1,9 +1,12 @@
-"""Keeps the leadership intact while members apply a backlog of commands.
+"""Keeps the leadership intact while members apply a backlog of commands, or save a large state.
 
 Applying blocks the event loop, so a busy member takes no steps and receives nothing. Between two
 commands it still sends a heartbeat, or the reply to one, and the time during which it could not
 listen does not count against its peers or its storage. Neither message carries or acknowledges any
 entry. They leave in time only if the transport sends without the event loop's help.
+
+Some work cannot be interrupted, such as decoding a state or collecting garbage. So a busy leader
+announces, as an idle one does, that its next heartbeat may be late.
 """
 
 from wraft.core._consensus import replication
@@ -19,10 +22,12 @@ def keep_alive(raft: RaftState, now: float) -> list[Send]:
     blocked, raft.now = now - raft.now, now
     raft.pending_writes.last_progress += blocked
     if (leadership := raft.leadership) is not None:
+        was_idle, raft.idleness.is_idle = raft.idleness.is_idle, True
         for peer, progress in leadership.progress.items():
             progress.last_heard += blocked
             if progress.state is REPLICATE and progress.next_index > raft.log.base_index:
                 replication.send_empty(raft, leadership, (peer,), progress.next_index)
+        raft.idleness.is_idle = was_idle
     elif raft.leader is not None:
         raft.leader_heard += blocked
         raft.election_deadline += blocked

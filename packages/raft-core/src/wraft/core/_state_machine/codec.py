@@ -6,8 +6,7 @@ Members and clients share this code, so both accept the same values.
 from collections.abc import Callable
 from functools import cache
 from operator import call
-from types import UnionType
-from typing import Any, Final, Union, get_args, get_origin
+from typing import Any, Final
 
 import msgspec
 
@@ -28,6 +27,7 @@ from wraft.core._state_machine.isolation import (
     isolated,
     may_ignore_decimal_settings,
 )
+from wraft.core._state_machine.plain import is_plain
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.stored import CommandDecoder
 from wraft.core._state_machine.unstorable import unencodable_field
@@ -73,6 +73,7 @@ class Codec:
         methods = commands_of(kind).values()
         self._timer_only = {method.call_type for method in methods if method.timer_only}
         classes = (getattr(one, "cls", None) for one in types_in(self.command_type))
+        self._calls = {method.call_type for method in methods}
         self._flat_commands = {one for one in classes if one and is_flat(one)}
         self._checks_decimal = may_ignore_decimal_settings(kind, self.command_type)
         if self._checks_decimal:
@@ -92,7 +93,12 @@ class Codec:
         if self._checks_decimal and not for_timer:
             check_decimal_settings(self._kind)
         try:
-            data = (_encode if type(command) in self._flat_commands else encode)(command)
+            if (kind := type(command)) in self._flat_commands:
+                data = _encode(command)
+            elif is_plain(command, kind if kind in self._calls else self.command_type):
+                return _encode(command)
+            else:
+                data = encode(command)
             decoded = self.commands.decode(data)
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name, state = type(command).__name__, self._kind.__name__
@@ -139,7 +145,8 @@ class Codec:
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             where = unencodable_field(query, name)
             raise TypeError(f"an argument of {where} has the wrong type: {error}") from error
-        self._check_arguments(query, decoded)
+        if not is_plain(query, type(decoded)):
+            self._check_arguments(query, decoded)
         return decoded, data
 
     def decode_query(self, name: str, data: bytes) -> Query[Any, Any]:
@@ -159,7 +166,7 @@ class Codec:
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             raise ValueChanged(f"cannot be encoded: {type(error).__name__}: {error}") from error
         source = getattr(request, "__command__", self)
-        if type(result) in _simple_types(source.result_type):
+        if is_plain(result, source.result_type):
             return data
         try:
             arrived = self.run(source.decode_result, data)
@@ -201,10 +208,3 @@ def _change_in_transit(given: object, arrived: object, name: str, kind: Any) -> 
 @cache
 def _rules_for(kind: Any) -> tuple[bool, Callable[[type, type], bool]]:
     return is_flat(kind), is_exact_number if has_any(kind) else is_harmless
-
-
-@cache
-def _simple_types(kind: Any) -> set[type]:
-    """Return the types whose values always arrive unchanged under this annotation."""
-    members = get_args(kind) if get_origin(kind) in (Union, UnionType) else (kind,)
-    return {one for one in (str, int, float, bool, bytes) if one in members or kind is Any}

@@ -6,14 +6,18 @@ all NaNs as equal, because CPUs produce different ones. Dict order does count, a
 ignores it, because commands and views can see it and snapshots preserve it.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import fields, is_dataclass
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from enum import Enum
 from functools import cache
 from hashlib import sha256
 from itertools import chain
 from operator import attrgetter
 from typing import Any, Final, get_origin
+from uuid import UUID
 from zlib import crc32
 
 import msgspec
@@ -21,13 +25,20 @@ from msgspec import Struct, inspect
 from msgspec.msgpack import Ext
 from msgspec.structs import astuple
 
+from wraft.core._pace import Pace
+from wraft.core._wire.decoding import type_info
 from wraft.core.interfaces import ComparedState, SnapshotState
 
 DIGEST_BYTES: Final = 16
 
 _encode = msgspec.msgpack.Encoder(order="deterministic").encode
-_EXACT: Final = frozenset({str, int, bool, bytes, type(None)})
-"""Equal values of these types have equal bytes."""
+_EXACT: Final = frozenset(
+    {str, int, bool, bytes, type(None), datetime, date, time, timedelta, Decimal, UUID}
+)
+"""Values of these types are encoded as they are."""
+_FLOAT: Final = frozenset({float})
+_ARRAYS: Final = frozenset({list, tuple})
+_UNPACED: Final = Pace()
 _ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError)
 _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
@@ -78,6 +89,7 @@ def digest_of(
     extra: object = None,
     timers: Sequence[object] = (),
     failed_count: int = 0,
+    pace: Pace = _UNPACED,
 ) -> Digest:
     """Return the digest of a State. Exceptions from ``compared`` and msgspec propagate.
 
@@ -90,18 +102,21 @@ def digest_of(
     columns: dict[str, Sequence[Any]] = {"timers and counters": [extra]}
     if timers:
         columns[f"timers {_layout(commands)}"] = timers
+    of_fields: Iterable[tuple[str, Sequence[Any]]] = ()
     if isinstance(state, ComparedState):
         columns[f"compared() {version} {_layout(kind)}"] = [state.compared()]
     elif is_compared(state):
-        columns.update(_columns([state], _type_info(kind)))
-    encoded = {}
-    for name, items in columns.items():
+        of_fields = _columns([state], _type_info(kind))
+    parts, size = {}, 0
+    for name, items in chain(columns.items(), of_fields):
         # One value that cannot be stored must not turn off the comparison of all other fields.
         with suppress(*(() if isinstance(state, ComparedState) else _ENCODE_ERRORS)):
-            encoded[name] = _encode(_each(items))
-    parts = {name: _hash(data) for name, data in encoded.items()}
+            data = _encode(_each(items, pace))
+            parts[name] = _hash(data)
+            size += len(data)
+            pace.add(len(items))
+            pace.add_bytes(data)
     value = _hash(b"".join(parts[name] for name in sorted(parts)))
-    size = sum(map(len, encoded.values()))
     return Digest(value, size, parts, is_compared(state), failed_count)
 
 
@@ -109,8 +124,9 @@ def _columns(
     items: Sequence[Any], kind: inspect.Type, *path: str
 ) -> Iterator[tuple[str, Sequence[Any]]]:
     """Split values of one type by their fields. A column's name has its path and its type."""
-    classes = set(map(type, items)) if len(path) < _MAX_PATH else set()
     expected = _split_classes(kind)
+    may_split = len(path) < _MAX_PATH and (expected or isinstance(kind, inspect.UnionType))
+    classes = set(map(type, items)) if may_split else set()
     fits = bool(classes) and all(issubclass(each, expected) for each in classes)
     if isinstance(kind, inspect.StructType | inspect.DataclassType) and fits:
         for field in kind.fields:
@@ -151,7 +167,7 @@ def _hash(data: bytes) -> bytes:
     return sha256(data).digest()[:DIGEST_BYTES]
 
 
-def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of value
+def _canonical(value: Any, pace: Pace) -> object:  # noqa: PLR0911 - one for each kind of value
     """Return a value that ``_encode`` turns into the same bytes for all equal inputs."""
     if type(value) in _EXACT:
         return value
@@ -159,41 +175,55 @@ def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of va
         if value.is_integer() and abs(value) < 2**63:
             return int(value)
         return value if value == value else _NAN  # noqa: PLR0124 - only NaN is not
+    pace.add()
     if isinstance(value, Struct):
-        return value.__struct_config__.tag, [_canonical(item) for item in astuple(value)]
+        return value.__struct_config__.tag, [_canonical(item, pace) for item in astuple(value)]
     if isinstance(value, (list, tuple)):
-        return _each(value)
+        return _each(value, pace)
     if isinstance(value, dict):
-        return _each(list(value)), _each(list(value.values()))
+        return _each(list(value), pace), _each(list(value.values()), pace)
     if isinstance(value, (set, frozenset)):
-        return sorted(map(encode_canonical, value))
+        is_exact = _EXACT.issuperset(map(type, value))
+        return sorted(map(_encode, value if is_exact else [_canonical(one, pace) for one in value]))
     if is_dataclass(value):
-        return _each([getattr(value, field.name) for field in fields(value)])
+        return _each([getattr(value, field.name) for field in fields(value)], pace)
     if hasattr(value, "__attrs_attrs__"):
-        return _each([getattr(value, field.name) for field in value.__attrs_attrs__])
+        return _each([getattr(value, field.name) for field in value.__attrs_attrs__], pace)
     return _UNSET if value is msgspec.UNSET else value
 
 
 def encode_canonical(value: object) -> bytes:
     """Encode a value so that equal values have equal bytes."""
-    return _encode(_canonical(value))
+    return _encode(_canonical(value, _UNPACED))
 
 
-def _each(items: Sequence[Any]) -> object:
-    """Process Structs of one class column by column, which avoids most work in Python."""
+def _each(items: Sequence[Any], pace: Pace) -> object:
+    """Process values of one class together, which avoids most work in Python."""
     kinds = set(map(type, items))
     if kinds <= _EXACT:
         return items
+    if kinds == _FLOAT and sum(map(abs, items)) < 2**63:  # So none is huge or NaN.
+        return [int(item) if item.is_integer() else item for item in items]
+    if kinds <= _ARRAYS and _EXACT.issuperset(map(type, chain.from_iterable(items))):
+        return items
+    if len(kinds) == 1 and _is_exact_enum(*kinds):
+        return items
     if len(kinds) == 1 and isinstance(first := items[0], Struct):
-        columns = [_each(list(map(attrgetter(name), items))) for name in first.__struct_fields__]
+        names = first.__struct_fields__
+        columns = [_each(list(map(attrgetter(name), items)), pace) for name in names]
         return {"tag": first.__struct_config__.tag, "count": len(items), "columns": columns}
-    return [_canonical(item) for item in items]
+    return [_canonical(item, pace) for item in items]
+
+
+@cache
+def _is_exact_enum(kind: type) -> bool:
+    return issubclass(kind, Enum) and all(type(member.value) in _EXACT for member in kind)
 
 
 @cache
 def _type_info(kind: Any) -> inspect.Type:
     try:
-        return inspect.type_info(kind)
+        return type_info(kind)
     except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
         return inspect.AnyType()
 
@@ -227,9 +257,18 @@ def _kinds(node: inspect.Type) -> str:
     return f"{type(node).__name__}[{','.join(sorted(parts))}]"
 
 
-def types_in(kind: Any) -> list[inspect.Type]:
+def types_in(kind: Any) -> Sequence[inspect.Type]:
     """Return this type and all types within it, at any depth."""
-    waiting = [kind if isinstance(kind, inspect.Type) else _type_info(kind)]
+    return _nodes_in(kind) if isinstance(kind, inspect.Type) else _types_in_annotation(kind)
+
+
+@cache
+def _types_in_annotation(kind: Any) -> Sequence[inspect.Type]:
+    return _nodes_in(_type_info(kind))
+
+
+def _nodes_in(root: inspect.Type) -> Sequence[inspect.Type]:
+    waiting = [root]
     found: dict[int, inspect.Type] = {}
     while waiting:
         node = waiting.pop()

@@ -10,14 +10,17 @@ comparison with the type.
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import cache
 from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 from msgspec import DecodeError, Raw, ValidationError, inspect
 
+from wraft.core._pace import Pace
 from wraft.core._state_machine.digest import types_in
 from wraft.core._state_machine.isolation import isolated
-from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder
+from wraft.core._state_machine.values import is_flat
+from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder, type_info
 
 T = TypeVar("T")
 
@@ -48,8 +51,10 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
 
     def __init__(self, kind: Any, state: type = object) -> None:
         super().__init__(kind)
-        self._type, types = inspect.type_info(kind), types_in(kind)
+        self._type, types = type_info(kind), types_in(kind)
         self._classes = {one.cls: one for one in types if isinstance(one, HasFields)}
+        self.immutable = {str, int, float, bool, bytes, *filter(_is_immutable, self._classes)}
+        """The types of commands that the copies of a State can share."""
         self._is_strict = all(
             getattr(one, "forbid_unknown_fields", False) for one in self._classes.values()
         )
@@ -84,6 +89,31 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
             )
 
 
+class _LargeDecoder(MsgpackDecoder[Any]):
+    def decode_paced(self, data: bytes, pace: Pace, *, is_shallow: bool = False) -> Any:
+        """Like ``decode``, but report progress. ``is_shallow`` says that the depth was checked."""
+        pace.add_bytes(data)
+        if len(data) > MAX_NESTING and not is_shallow:
+            self._require_shallow(data, pace)
+            pace.add_bytes(data)
+        try:
+            return self._decode(data)
+        except DecodeError:
+            raise
+        except DECODE_ERRORS as error:
+            raise DecodeError(str(error)) from error
+        finally:
+            pace.add_bytes(data)
+
+
+_decode_large: Final = _LargeDecoder(Any).decode_paced
+
+
+@cache
+def _is_immutable(kind: type) -> bool:
+    return is_flat(kind, frozen=True)
+
+
 class StateDecoder:
     """Decodes the fields of a State.
 
@@ -94,33 +124,36 @@ class StateDecoder:
     def __init__(self, kind: type, version: int = 0) -> None:
         self._name = kind.__name__
         self._version = version
-        self._type = inspect.type_info(kind)
-        self._decode: Callable[[bytes], Any] = isolated(kind, MsgpackDecoder(kind).decode)
+        self._type = type_info(kind)
+        self._decode: Callable[[bytes, Pace], Any] = isolated(
+            kind, _LargeDecoder(kind).decode_paced
+        )
         migrate = getattr(kind, "migrate", None)
         self._migrate = None if migrate is None else isolated(kind, migrate)
 
-    def decode(self, data: bytes, written_by: int = 0) -> Any:
+    def decode(self, data: bytes, written_by: int = 0, pace: Pace | None = None) -> Any:
         """Return a new state. Exceptions of ``migrate`` become a ``SchemaMismatch``.
 
         :param written_by: the release number of the program that encoded it
         :raises msgspec.DecodeError: it is damaged, or does not fit
         """
+        pace = pace or Pace()
         if written_by >= self._version or self._migrate is None:
             try:
-                state = self._decode(data)
+                state = self._decode(data, pace)
             except ValidationError:
                 pass  # Reported below, with advice.
             else:
                 if _encode(state) != data:
-                    self.fit(_decode_builtins(data), written_by)
+                    self.fit(_decode_large(data, pace, is_shallow=True), written_by, pace)
                 return state
-        fitted = self.fit(_decode_builtins(data), written_by)
+        fitted = self.fit(_decode_large(data, pace), written_by, pace)
         try:
-            return self._decode(_encode(fitted))
+            return self._decode(_encode(fitted), pace)
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
 
-    def fit(self, stored: Any, written_by: int) -> Any:
+    def fit(self, stored: Any, written_by: int, pace: Pace | None = None) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.
 
         :raises SchemaMismatch: a field is unknown or missing, or ``migrate`` has failed
@@ -137,7 +170,7 @@ class StateDecoder:
                 ) from error
             if stored is None:
                 raise SchemaMismatch(f"{self._name}.migrate must return the data")
-        found = list(_differences(stored, self._type))
+        found = list(_differences(stored, self._type, pace))
         if written_by < self._version:
             found = [one for one in found if one.is_unknown or one.is_required]
         if found:
@@ -165,7 +198,7 @@ class StateDecoder:
 
 def has_same_fields(data: bytes, kind: Any) -> bool:
     """Whether decoding this value as ``kind`` would neither drop a field nor invent one."""
-    return not any(_differences(_decode_builtins(data), inspect.type_info(kind)))
+    return not any(_differences(_decode_builtins(data), type_info(kind)))
 
 
 class _Difference(NamedTuple):
@@ -186,11 +219,15 @@ def _name(differences: Iterable[_Difference]) -> str:
     return "; ".join(list(messages)[:_MAX_NAMED])
 
 
-def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
+def _differences(
+    stored: Any, kind: inspect.Type, pace: Pace | None = None
+) -> Iterator[_Difference]:
     """Yield the unknown and the missing fields. Values of a wrong type are left to msgspec."""
     todo = [(stored, kind)]  # Iterative, because data can nest beyond the recursion limit.
     while todo:
         stored, kind = todo.pop()
+        if pace:
+            pace.add()
         if isinstance(stored, Raw) and not isinstance(kind, inspect.Metadata):
             stored = _outer_level(stored, kind)
         if not isinstance(stored, dict | list | tuple | Raw):
@@ -206,7 +243,7 @@ def _differences(stored: Any, kind: inspect.Type) -> Iterator[_Difference]:
             for field in kind.fields:
                 if field.encode_name in values:
                     todo.append((values.pop(field.encode_name), field.type))
-                elif field.required or not (is_sparse or _may_be_unset(field)):
+                elif field.required or not (is_sparse or may_be_unset(field)):
                     missing.append(field)
             owner = kind.cls.__name__
             yield from (_Difference(owner, str(name), is_unknown=True) for name in values)
@@ -224,7 +261,7 @@ def _outer_level(data: Raw, kind: inspect.Type) -> Any:
     return None
 
 
-def _may_be_unset(field: inspect.Field) -> bool:
+def may_be_unset(field: inspect.Field) -> bool:
     """``inspect`` reports the default ``UNSET``, which is never stored, as no default."""
     return field.default is field.default_factory is msgspec.NODEFAULT
 

@@ -10,7 +10,10 @@ member, so that nobody looks for a fault in the network or the storage.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping
-from functools import cached_property
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from enum import EnumType
+from functools import cache, cached_property
 from math import inf
 from types import GenericAlias, NoneType, UnionType
 from typing import (
@@ -26,13 +29,18 @@ from typing import (
     get_origin,
     overload,
 )
+from uuid import UUID
 
 import msgspec
 from msgspec import DecodeError, Struct, inspect
 
+from wraft.core._pace import Pace
 from wraft.core._types import EntryKind
 
 T = TypeVar("T")
+
+type_info: Final[Callable[[Any], inspect.Type]] = cache(inspect.type_info)
+"""Resolving annotations is most of the cost of creating a state machine."""
 
 # --- depth ----------------------------------------------------------------------------------------
 
@@ -43,6 +51,7 @@ Pyodide can. Each level takes at least one byte, so shorter data needs no check.
 
 _CONTAINERS: Final = bytes([*range(0x80, 0xA0), 0xDC, 0xDD, 0xDE, 0xDF])
 _FLAT: Final = (int, float, bool, str, bytes, bytearray, None, NoneType, ...)
+_PARSED: Final = (datetime, date, time, timedelta, Decimal, UUID)
 DECODE_ERRORS: Final = (ValueError, OverflowError, RecursionError)
 """msgspec raises these for invalid UTF-8, a time beyond the year 9999 and a nearly full stack."""
 
@@ -74,7 +83,7 @@ class MsgpackDecoder(Generic[T]):
         except DECODE_ERRORS as error:
             raise DecodeError(str(error)) from error
 
-    def _require_shallow(self, data: bytes | memoryview) -> None:
+    def _require_shallow(self, data: bytes | memoryview, pace: Pace | None = None) -> None:
         if self._decode_exact is not None:
             try:
                 self._decode_exact(data)
@@ -82,7 +91,7 @@ class MsgpackDecoder(Generic[T]):
                 pass
             else:
                 return
-        require_shallow(bytes(data), self._max_values)
+        require_shallow(bytes(data), self._max_values, pace)
 
     @cached_property
     def _decode_exact(self) -> Callable[[bytes | memoryview], object] | None:
@@ -105,7 +114,7 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
     :raises TypeError: msgspec may skip a part of this type, or read any depth
     """
     origin, arguments = get_origin(kind), get_args(kind)
-    if kind in _FLAT or origin is Literal:
+    if kind in _FLAT or kind in _PARSED or origin is Literal or isinstance(kind, EnumType):
         return kind
     if origin is Annotated:
         # Keep the bounds of collections, so that an oversized one is never built.
@@ -138,13 +147,15 @@ def _is_struct(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, Struct)
 
 
-def require_shallow(data: bytes, max_values: float = inf) -> None:
+def require_shallow(data: bytes, max_values: float = inf, pace: Pace | None = None) -> None:
     """:raises msgspec.DecodeError: it is nested too deeply, or has too many values to check"""
-    if is_too_deep(data, max_values=max_values):
+    if is_too_deep(data, max_values=max_values, pace=pace):
         raise DecodeError(f"nested over {MAX_NESTING} levels")
 
 
-def is_too_deep(data: bytes, limit: int = MAX_NESTING, max_values: float = inf) -> bool:
+def is_too_deep(
+    data: bytes, limit: int = MAX_NESTING, max_values: float = inf, pace: Pace | None = None
+) -> bool:
     """Whether msgpack data has more than ``limit`` levels.
 
     Invalid data is checked up to the first invalid byte, where a decoder stops as well.
@@ -164,6 +175,8 @@ def is_too_deep(data: bytes, limit: int = MAX_NESTING, max_values: float = inf) 
         missing[-1] -= 1
         if (max_values := max_values - 1) < 0:
             raise DecodeError("too many values")
+        if pace:
+            pace.add()
         size, count, items = _TOKENS[data[place]]
         place += 1
         count += int.from_bytes(data[place : place + size], "big")
@@ -182,7 +195,7 @@ def may_be_deep(kind: type) -> bool:
 
     Checking the encoded data of a large state takes many times as long as encoding it.
     """
-    return _may_be_deep(inspect.type_info(kind), ())
+    return _may_be_deep(type_info(kind), ())
 
 
 def _may_be_deep(node: inspect.Type | inspect.Field, above: tuple[object, ...]) -> bool:
