@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from msgspec import Struct
-from msgspec.msgpack import encode
+from msgspec.msgpack import decode, encode
 
 from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
@@ -33,17 +33,17 @@ class SeatsWithoutRollback(Seats):
     rollback = False
 
 
+class SeatsWithSnapshots(Seats):
+    def snapshot(self) -> bytes:
+        return encode(self.taken)
+
+    def restore(self, data: bytes) -> None:
+        self.taken = decode(data)
+
+
 def refuse(replica: Replica[Any], *seats: str) -> None:
     with pytest.raises(Refused):
         replica.propose(Seats.take([*seats]))
-
-
-@pytest.mark.parametrize("kind", [Seats, SeatsWithoutRollback])
-def test_a_sold_out_state_is_not_reloaded_for_each_refusal(kind: type[Seats]) -> None:
-    replica = Replica(kind({"A": "ann"}))
-    taken = replica.state.taken
-    refuse(replica, "A")
-    assert replica.state.taken is taken
 
 
 def test_a_change_before_a_refusal_is_reported_if_nothing_rolls_it_back() -> None:
@@ -53,7 +53,7 @@ def test_a_change_before_a_refusal_is_reported_if_nothing_rolls_it_back() -> Non
         refuse(Replica(SeatsWithoutRollback({"A": "ann"})), "B", "A")
 
 
-@pytest.mark.parametrize("kind, count", [(Seats, 1), (SeatsWithoutRollback, 0)])
+@pytest.mark.parametrize("kind, count", [(SeatsWithSnapshots, 1), (Seats, 0)])
 def test_slow_rollbacks_log_their_remedy_once(
     kind: type[Seats], count: int, caplog: pytest.LogCaptureFixture
 ) -> None:

@@ -181,7 +181,7 @@ def as_argument(case: Case) -> tuple[Any, Any]:
         if received or "payload" not in str(error):
             raise
         raise Rejected from error
-    return [sent], received
+    return [sent] * 3, received  # for the State, its spare and its mirror
 
 
 def as_timer_argument(case: Case) -> tuple[Any, Any]:
@@ -195,7 +195,7 @@ def as_timer_argument(case: Case) -> tuple[Any, Any]:
         assert not received
         raise Rejected from error
     replica.advance(1)
-    return [sent], received
+    return [sent] * 3, received  # for the State, its spare and its mirror
 
 
 def as_result(case: Case) -> tuple[Any, Any]:

@@ -288,6 +288,8 @@ class CommandMethod(Method[P, R]):
         super().__init__(function)
         self.timer_only = timer_only
         self._optimistic = optimistic
+        self.is_direct = self._is_plain and optimistic and not timer_only
+        """Whether ``apply`` only passes a call's fields to ``function``, by position."""
 
     @overload
     def __get__(self, state: None, owner: type[S], /) -> Callable[P, Call[S, R]]: ...

@@ -192,9 +192,9 @@ def _canonical(value: Any, pace: Pace) -> object:  # noqa: PLR0911 - one for eac
     return _UNSET if value is msgspec.UNSET else value
 
 
-def encode_canonical(value: object) -> bytes:
+def encode_canonical(value: object, pace: Pace = _UNPACED) -> bytes:
     """Encode a value so that equal values have equal bytes."""
-    return _encode(_canonical(value, _UNPACED))
+    return _encode(_canonical(value, pace))
 
 
 def _each(items: Sequence[Any], pace: Pace) -> object:

@@ -7,6 +7,7 @@ never uses follows, and then its ``_Details``.
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
+from traceback import clear_frames
 from typing import Any, Final, get_type_hints
 
 from msgspec import Struct
@@ -115,3 +116,12 @@ def _raise_lost(name: str, error: Refused) -> None:
         f"{type(error).__name__}.{name} did not reach the proposer: annotate it with a type that "
         "arrives unchanged, and keep it small"
     )
+
+
+def clear_locals(error: BaseException) -> None:
+    """Drop the references that a traceback holds, which would look like those of the State."""
+    errors = [error]
+    for one in errors:
+        clear_frames(one.__traceback__)
+        if one.__context__ is not None and one.__context__ not in errors:
+            errors.append(one.__context__)

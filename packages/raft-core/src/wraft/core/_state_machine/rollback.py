@@ -1,17 +1,20 @@
-"""Rolls back a failed command without copying the state for every command.
+"""Rolls back a failed command without copying the state for every command."""
 
-We keep one saved state and the commands applied since. A rollback loads that state and reapplies
-those commands. The state is saved again once the commands outweigh it, and after each rollback. The
-amortized cost per command is therefore independent of the state's size, and each command is
-reapplied at most once.
-"""
-
+import logging
 from collections.abc import Callable
+from copy import copy
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
+from wraft.core._context import Context
+from wraft.core._state_machine.copying import copy_into
 from wraft.core._state_machine.introspection import Serializer
+from wraft.core._state_machine.repair import repair
+from wraft.core._state_machine.stored import CommandDecoder
 from wraft.core.errors import StateFailed
+from wraft.core.interfaces import State
+
+_log = logging.getLogger("wraft.core")
 
 _COMMAND_WEIGHT: Final = 256
 """Saving this many bytes takes about as long as applying a simple command."""
@@ -20,38 +23,96 @@ _SLOW_BYTES: Final = 512 * 1024
 """Loading a state of this size takes about 10 ms."""
 
 
-class Rollback:
-    """Restores a state to what it was after the last recorded change.
+class SpareCopy:
+    """Restores a State's fields from a copy that repeats only the successful commands.
 
-    :param on_slow: called with the state's size in bytes, at the first rollback of a large state
+    The mirror cannot serve as that copy, because a program may have changed it.
+
+    :param apply: applies a command to ``spare``
     """
 
     def __init__(
-        self, serializer: Serializer, saved: bytes, on_slow: Callable[[int], None] | None = None
+        self,
+        state: State,
+        spare: State,
+        apply: Callable[[Any, Context], object],
+        commands: CommandDecoder[Any],
+        on_progress: Callable[[], None],
+    ) -> None:
+        self.spare = spare
+        self.on_shared: Callable[[], None] = lambda: None
+        """See ``repair``."""
+        self._state = state
+        self._apply = apply
+        self._commands = commands
+        self._on_progress = on_progress
+
+    def reset(self, _saved: bytes = b"") -> None:
+        """Start over from a state that has just been loaded."""
+        copy_into(self.spare, self._state, self._on_progress)
+
+    def record(self, command: Any, data: bytes, context: Context) -> None:
+        """Keep the changes of a command that has succeeded."""
+        try:
+            if command.__class__ not in self._commands.immutable:
+                command = self._commands.decode(data)  # The state may have kept a part of it.
+            self._apply(command, context)
+        except Exception:  # noqa: BLE001 - the user's code, which is not deterministic
+            self.record_change()
+
+    def record_change(self, _redo: Callable[[], object] | None = None) -> None:
+        """Keep any other change."""
+        repair(self.spare, self._state, self._on_progress, self.on_shared)
+
+    def roll_back(self) -> None:
+        """Undo all changes that were not recorded.
+
+        :raises StateFailed: the state is now unknown
+        """
+        try:
+            repair(self._state, self.spare, self._on_progress, self.on_shared)
+        except Exception as error:
+            raise StateFailed(
+                f"a failed command could not be rolled back ({error!r}): the State cannot be copied"
+            ) from error
+
+
+class RedoLog:
+    """Restores a ``SnapshotState``, which only its own methods can copy or compare.
+
+    We keep one snapshot and the commands applied since. A rollback restores it and reapplies those
+    commands. A new one is taken once the commands outweigh it, and after each rollback. The
+    amortized cost per command is therefore independent of the state's size, and each command is
+    reapplied at most once.
+    """
+
+    def __init__(
+        self,
+        serializer: Serializer,
+        apply: Callable[[Any, Context], object],
+        commands: CommandDecoder[Any],
     ) -> None:
         self._serializer = serializer
-        self._on_slow = on_slow
-        self.reset(saved, is_own=True)
+        self._apply = apply
+        self._commands = commands
+        self._has_warned = False
+        self.reset(serializer.save())
 
-    def reset(self, saved: bytes, *, is_own: bool = False) -> None:
-        """Start over from ``saved``. Set ``is_own`` if this serializer produced it."""
-        self.reset_with(
-            partial(self._serializer.load_own if is_own else self._serializer.load, saved)
-        )
-        self._saved, self._is_own = saved, is_own
+    def reset(self, saved: bytes) -> None:
+        """Start over from a state that has just been loaded."""
+        self._saved = saved
+        self._changes: list[Callable[[], object]] = []
         self._budget = max(len(saved), _MIN_WEIGHT)
 
-    def reset_with(self, load: Callable[[], None]) -> None:
-        """Start over from a state that cannot be saved, and that ``load`` restores."""
-        self._load = load
-        self._saved, self._is_own = b"", False
-        self._changes: list[Callable[[], object]] = []
-        self._budget = _MIN_WEIGHT
+    def record(self, _command: Any, data: bytes, context: Context) -> None:
+        """Keep the changes of a command that has succeeded."""
+        self._budget -= len(data)
+        self.record_change(partial(self._apply_again, data, context))
 
-    def record(self, redo: Callable[[], object], size: int = 0) -> None:
-        """Record a change that ``redo`` can repeat, and that keeps ``size`` bytes alive."""
+    def record_change(self, redo: Callable[[], object]) -> None:
+        """Keep any other change, which ``redo`` can repeat."""
         self._changes.append(redo)
-        self._budget -= size + _COMMAND_WEIGHT
+        self._budget -= _COMMAND_WEIGHT
         if self._budget < 0:
             self._save()
 
@@ -60,25 +121,34 @@ class Rollback:
 
         :raises StateFailed: the state is now unknown
         """
-        if len(self._saved) > _SLOW_BYTES and self._on_slow is not None:
-            self._on_slow(len(self._saved))
-            self._on_slow = None
-        if self._is_own and not self._changes and self._serializer.is_unchanged(self._saved):
-            return
+        if len(self._saved) > _SLOW_BYTES and not self._has_warned:
+            self._has_warned = True
+            _log.warning(
+                "each refused command restores a snapshot of %d kB, which is slow. If all commands "
+                "check before they change anything, add `rollback = False` to the State's class",
+                len(self._saved) // 1000,
+            )
         try:
-            self._load()
+            self._serializer.load(self._saved)
             for redo in self._changes:
+                self._serializer.on_progress()
                 redo()
         except Exception as error:
             raise StateFailed(
                 f"a failed command could not be rolled back ({error!r}): the State is not "
                 "deterministic, or cannot restore its own snapshot"
             ) from error
-        if self._changes or not self._is_own:
+        if self._changes:
             self._save()
+
+    def _apply_again(self, data: bytes, context: Context) -> None:
+        # While snapshots fail, a command is repeated at every rollback, so keep its context unused.
+        context = copy(context)
+        context.timers = {}
+        self._apply(self._commands.decode(data), context)
 
     def _save(self) -> None:
         try:
-            self.reset(self._serializer.save(), is_own=True)
+            self.reset(self._serializer.save())
         except Exception:  # noqa: BLE001 - the user's code. The next snapshot reports it.
             self._budget = max(len(self._saved), _MIN_WEIGHT, len(self._changes) * _COMMAND_WEIGHT)
