@@ -7,22 +7,14 @@ from typing import TypeAlias
 
 import anyio
 
-from tests.keyvalue import KeyValue
-from wraft.core import Call, Config, Environment, Node, Role
+from benchmarks.shop import Shop
+from wraft.core import Config, Environment, Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
-Member: TypeAlias = Node[KeyValue]
+Member: TypeAlias = Node[Shop]
 
 IDS = tuple(letter * 16 for letter in "abc")
 TIMEOUT = 60.0
-
-# A busy machine can stop a process for longer than a heartbeat; that must cause no election.
-CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0)
-
-
-def command(number: int) -> Call[KeyValue, str | None]:
-    """Return a command of 60 bytes, encoded, that writes one of 1000 keys."""
-    return KeyValue.put(f"key {number % 1000:04}", f"value {number:024}")
 
 
 @asynccontextmanager
@@ -33,7 +25,7 @@ async def three_members(config: Config, clock: Callable[[], float]) -> AsyncIter
         members: list[Member] = [
             await stack.enter_async_context(
                 Node(
-                    KeyValue(),
+                    Shop(),
                     node_id=name,
                     storage=MemoryStorage(),
                     transport=network.transport(),

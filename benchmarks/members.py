@@ -15,7 +15,7 @@ from random import Random
 from statistics import mean
 from typing import Final, NamedTuple
 
-from tests.keyvalue import KeyValue
+from benchmarks.shop import Shop, order
 from wraft.core import Config, NodeId
 from wraft.core._consensus.effects import PeersChanged
 from wraft.core._consensus.raft import Raft
@@ -92,7 +92,7 @@ class Member:
             records.append(bootstrap_record(node_id, "cluster"))
         restored = restore(Journal(records), node_id)
         proposals = Proposals(config, node_id, first=1)
-        machine = StateMachine(KeyValue())
+        machine = StateMachine(Shop())
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)
         self.peers: frozenset[NodeId] = frozenset()
@@ -122,10 +122,8 @@ class Member:
         self.seconds += time.process_time() - start
 
     def write(self, number: int) -> None:
-        """Propose a command of 60 bytes."""
-        command = self._machine.encode_command(
-            KeyValue.put(f"key {number % 100:04}", f"value {number:024}")
-        )
+        """Propose an order."""
+        command = self._machine.encode_command(order(number, refuse_every=20))
         self.work(lambda: self.driver.submit(command, 10.0, lambda _: None))
 
     def append(self, record: bytes, done: Done, *, sync: bool) -> None:  # noqa: ARG002  see `Storage`

@@ -3,7 +3,8 @@
 Three members run in memory on a virtual clock, so the counts are the same in every run of one
 version of Python. They cover all three members, but not the event loop, the storage or the network.
 As in a page, the leader is thrifty, and each member has observers. One write starts every
-millisecond, and the heartbeats and batches of that time are included.
+millisecond, and the heartbeats and batches of that time are included. Each write takes three
+Structs and returns one, and one in 20 is refused.
 """
 
 import argparse
@@ -16,8 +17,9 @@ from types import FrameType
 from typing import Any, Final
 
 import wraft.core.memory
-from benchmarks.cluster import command, three_members
-from wraft.core import Config
+from benchmarks.cluster import three_members
+from benchmarks.shop import order
+from wraft.core import Config, Refused
 
 CONFIG: Final = Config(thrifty_delay=0.025)
 INTERVAL: Final = 0.001
@@ -87,7 +89,10 @@ async def _count(proposer: int) -> Work:
             for number in range(-100, WRITES):
                 if not number:
                     sys.settrace(work.trace)
-                await members[proposer].propose(command(number))
+                try:  # noqa: SIM105 - the calls of `suppress` would be counted
+                    await members[proposer].propose(order(number, refuse_every=20))
+                except Refused:
+                    pass
                 await asyncio.sleep(INTERVAL)
         finally:
             sys.settrace(before)

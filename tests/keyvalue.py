@@ -1,4 +1,4 @@
-"""A key/value store, the State of most tests and benchmarks."""
+"""A key/value store, the State of most tests."""
 
 from typing import ClassVar
 

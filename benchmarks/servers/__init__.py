@@ -2,5 +2,5 @@
 
 `__main__` chooses what is measured. `members` runs Python processes that make their own requests,
 `clients` runs `wraft run` and `etcd` runs etcd, both with clients. Each is a `system` to the
-others. Imports `benchmarks.cluster`.
+others.
 """

@@ -196,7 +196,7 @@ async def main(arguments: Sequence[str]) -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(prog="benchmarks.servers", description=__doc__)
     add = parser.add_argument
-    add("--rounds", type=whole_number(1), default=5, help="rounds of all measurements")
+    add("--rounds", type=whole_number(1), default=9, help="rounds of all measurements")
     add("--seconds", type=number(0.01), default=1.0, help="length of each measurement")
     add("--durability", nargs="*", choices=DURABILITIES, default=(MEMORY, DISK))
     add("--loads", nargs="+", choices=tuple(LOADS), default=PUBLISHED_LOADS)

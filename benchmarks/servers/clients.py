@@ -6,13 +6,13 @@ from asyncio.subprocess import DEVNULL, PIPE, Process
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
-from benchmarks.cluster import CONFIG
 from benchmarks.servers.closed_loop import Request, item, run_tasks, stored_items
 from benchmarks.servers.custom_state import Store
 from benchmarks.servers.report import CLIENT
 from benchmarks.servers.system import (
+    CONFIG,
     TIMEOUT,
     MemberFailed,
     free_addresses,
@@ -26,9 +26,11 @@ from wraft.core import Role, Status
 from wraft.node import Client
 from wraft.node._client.command_connection import CommandConnection
 from wraft.node._errors import RequestFailed
-from wraft.node._member.requests import GetStatus, Init
+from wraft.node._member import requests
 from wraft.node._service.control_socket import LocalConnector
 from wraft.transport.common import Durability, new_key
+
+T = TypeVar("T")
 
 CUSTOM: Final = "custom State"
 IDLE: Final = "100 idle watches"
@@ -66,20 +68,29 @@ class Servers:
         """Return the same cluster with another kind of client."""
         return Servers(name, self._members, self._data, self._addresses, self._token)
 
-    async def _status(self, member: int) -> Status:
+    async def call(self, member: int, request: requests.Request[T]) -> T:
+        """Send a request as the command line does."""
         async with CommandConnection(LocalConnector(self._data / str(member))) as connection:
-            return (await connection.call(GetStatus())).status
+            return await connection.call(request)
+
+    async def status(self, member: int) -> Status:
+        """Return a member's status."""
+        return (await self.call(member, requests.GetStatus())).status
+
+    def client(self, state: type[Any], member: int) -> Client[Any]:
+        """Return a client of this member, with the default timeout."""
+        return Client(state, self._addresses[member], self._token)
 
     async def leader(self) -> int | None:
         """Return the member that leads."""
         for member in self._members:
-            if (await self._status(member)).role is Role.LEADER:
+            if (await self.status(member)).role is Role.LEADER:
                 return member
         return None
 
     async def snapshots(self) -> list[int]:
         """Return the last entry in the snapshot of each member."""
-        return [(await self._status(member)).log.snapshot_index for member in self._members]
+        return [(await self.status(member)).log.snapshot_index for member in self._members]
 
     async def processor_time(self) -> float:
         """Return the seconds of processor time that all members have used."""
@@ -164,15 +175,19 @@ def _request(load: Load, cluster: Cluster) -> Request:
 
 
 @asynccontextmanager
-async def servers(name: str, data: Path, *, patient: bool = True) -> AsyncIterator[Servers]:
+async def servers(
+    name: str, data: Path, *, patient: bool = True, custom: type = Store, module: str = "wraft"
+) -> AsyncIterator[Servers]:
     """Run three members in the empty folder `data`. `name` is `CLIENT` or `CUSTOM`.
 
     :param patient: start an election only after seconds, so that a busy machine causes none
+    :param custom: the State, unless `name` is `CLIENT`
+    :param module: the program of the members
     """
     addresses, key_file = free_addresses(3), data / "key"
     key_file.touch(0o600)
     key_file.write_text(new_key(Durability.DISK))
-    state = "coordination" if name == CLIENT else f"{Store.__module__}:Store"
+    state = "coordination" if name == CLIENT else f"{custom.__module__}:{custom.__name__}"
     async with AsyncExitStack() as stack:
         members: dict[int, Process] = {}
         for position, address in enumerate(addresses):
@@ -183,6 +198,7 @@ async def servers(name: str, data: Path, *, patient: bool = True) -> AsyncIterat
                     *("--listen", address, "--join", ",".join(addresses), "--log-level", "error"),
                     *("--quota", QUOTA),
                     *(("--election-timeout", str(CONFIG.election_timeout)) if patient else ()),
+                    module=module,
                 )
             )
         first = data / "0"
@@ -190,7 +206,7 @@ async def servers(name: str, data: Path, *, patient: bool = True) -> AsyncIterat
         async def initialize() -> bool:
             with suppress(RequestFailed, OSError):  # It has not started yet.
                 async with CommandConnection(LocalConnector(first)) as member:
-                    await member.call(Init(TIMEOUT))
+                    await member.call(requests.Init(TIMEOUT))
                 return True
             return False
 
@@ -209,9 +225,9 @@ async def _output(*arguments: str | Path) -> str:
 
 
 @asynccontextmanager
-async def _wraft(*arguments: str | Path) -> AsyncIterator[Process]:
+async def _wraft(*arguments: str | Path, module: str = "wraft") -> AsyncIterator[Process]:
     process = await asyncio.create_subprocess_exec(
-        sys.executable, "-m", "wraft", *arguments, stdin=DEVNULL, stdout=PIPE, cwd=ROOT
+        sys.executable, "-m", module, *arguments, stdin=DEVNULL, stdout=PIPE, cwd=ROOT
     )
     try:
         yield process

@@ -73,11 +73,15 @@ class Members:
 
 
 @asynccontextmanager
-async def _cluster(name: str, module: str, first: wire.Setup) -> AsyncIterator[list[Process]]:
+async def _cluster(
+    name: str, module: str, first: wire.Setup, python: str = sys.executable
+) -> AsyncIterator[list[Process]]:
     """Run a process for each address during the block, which begins when they have a leader."""
     async with AsyncExitStack() as stack:
         processes = [
-            await stack.enter_async_context(_process(module, replace(first, position=position)))
+            await stack.enter_async_context(
+                _process(python, module, replace(first, position=position))
+            )
             for position in range(len(first.addresses))
         ]
         await wait_until(Members(name, processes).is_ready)
@@ -85,9 +89,9 @@ async def _cluster(name: str, module: str, first: wire.Setup) -> AsyncIterator[l
 
 
 @asynccontextmanager
-async def _process(module: str, setup: wire.Setup) -> AsyncIterator[Process]:
+async def _process(python: str, module: str, setup: wire.Setup) -> AsyncIterator[Process]:
     process = await asyncio.create_subprocess_exec(
-        sys.executable, "-m", module, wire.encode(setup).decode(), stdin=PIPE, stdout=PIPE, cwd=ROOT
+        python, "-m", module, wire.encode(setup).decode(), stdin=PIPE, stdout=PIPE, cwd=ROOT
     )
     try:
         yield process
@@ -102,9 +106,9 @@ def _setup(journal: Path | None) -> wire.Setup:
 
 
 @asynccontextmanager
-async def wraft(journal: Path | None) -> AsyncIterator[Members]:
+async def wraft(journal: Path | None, python: str = sys.executable) -> AsyncIterator[Members]:
     """Run three members of this project over TCP. `journal` is the folder for their journals."""
-    async with _cluster(OURS, _WRAFT, _setup(journal)) as processes:
+    async with _cluster(OURS, _WRAFT, _setup(journal), python) as processes:
         yield Members(OURS, processes)
 
 

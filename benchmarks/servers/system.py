@@ -10,8 +10,12 @@ from typing import Protocol
 
 from benchmarks.servers.wire import Load, LoadResult
 from tools.harness.ports import free_ports
+from wraft.core import Config
 
 TIMEOUT = 60.0
+
+# A busy machine can stop a process for longer than a heartbeat; that must cause no election.
+CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0)
 
 
 class MemberFailed(Exception):

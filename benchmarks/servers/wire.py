@@ -36,6 +36,8 @@ class Load(Struct, frozen=True, tag=True):
     """Read all keys that begin with this, instead of one."""
     clients: int = 1
     """Among how many clients, each with its own connection, the requests are divided."""
+    orders: bool = False
+    """Write the nested values of `benchmarks.shop`. Only `wraft_member` can."""
 
 
 class Stop(Struct, frozen=True, tag=True):

@@ -10,16 +10,17 @@ from typing import Any
 
 from msgspec import Struct
 
-from benchmarks.cluster import CONFIG, TIMEOUT
 from benchmarks.servers import wire
 from benchmarks.servers.closed_loop import item, run_tasks
+from benchmarks.servers.system import CONFIG, TIMEOUT
+from benchmarks.shop import Shop, order
 from wraft.core import Context, Node, Role, command
 from wraft.core.memory import MemoryStorage
 from wraft.node import Member
 
 
-class Store(Struct):
-    """Maps strings to strings. Unlike `KeyValue`, it does not opt out of rollback."""
+class Store(Shop, Struct):
+    """Also maps strings to strings, as the other systems do."""
 
     items: dict[str, str] = {}
 
@@ -56,6 +57,8 @@ def status(node: Node[Any]) -> wire.Status:
 
 async def run_load(node: Node[Store], load: wire.Load) -> wire.LoadResult | wire.Failed:
     """Run a closed loop with `Node.propose` or `Node.read`."""
+    if load.orders:
+        return await run_tasks(load, lambda n: node.propose(order(n), timeout=TIMEOUT))
     if load.reads:
         return await run_tasks(
             load, lambda n: node.read(lambda store: store.items.get(item(n)[0]), timeout=TIMEOUT)
