@@ -1,7 +1,5 @@
 """The State of the shop. The servers run it, and the web workers import it for its types."""
 
-from typing import ClassVar
-
 from msgspec import Struct
 
 from wraft.core import Context, Refused, command, query
@@ -9,8 +7,6 @@ from wraft.core import Context, Refused, command, query
 
 class Tickets(Struct):
     """Seats are numbered from 1, and each belongs to at most one order."""
-
-    rollback: ClassVar[bool] = False  # Refusals are cheap, but commands must check first.
 
     capacity: int = 500
     sold: dict[int, str] = {}  # the order of each seat

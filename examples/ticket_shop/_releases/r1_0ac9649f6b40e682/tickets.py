@@ -4,7 +4,6 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
-from typing import ClassVar
 from msgspec import Struct
 from wraft.core import Context
 from wraft.core import Refused
@@ -12,7 +11,6 @@ from wraft.core import command
 from wraft.core import query
 
 class Tickets(Struct):
-    rollback: ClassVar[bool] = False
     capacity: int = 500
     sold: dict[int, str] = {}
 
