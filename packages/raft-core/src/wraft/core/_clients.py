@@ -161,6 +161,11 @@ class ClientPort:
         return self._driver.machine.active_version
 
     @property
+    def window(self) -> int:
+        """The value for the client's ``Proposals.window``."""
+        return self._driver.throttle.window
+
+    @property
     def cluster(self) -> tuple[str, int]:
         """The id of this member's cluster, and its ``Configuration.forced_at``.
 

@@ -11,6 +11,7 @@ from wraft.core._consensus.state import RaftState
 from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.proposals import Proposals
 from wraft.core._driver.remote_clients import RemoteClients
+from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS, Throttle
 from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
@@ -39,6 +40,7 @@ class Applier(Struct, frozen=True):
     queue: DurableQueue
     clients: RemoteClients
     compaction: Compaction
+    throttle: Throttle
     clock: Callable[[], float]
     put: Callable[[Input], None]
     """Queues an input for the next step: results for other members, or a proposal to retry."""
@@ -81,6 +83,9 @@ class Applier(Struct, frozen=True):
             # In development each edit replays the log, which a snapshot would prevent.
             if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
                 self.compaction.on_slow_entry(seconds, len(outcomes))
+            if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
+                self.throttle.on_applied(first, len(outcomes), seconds, started + seconds)
+                self.proposals.window = self.throttle.window
             if seconds > ORDINARY_SECONDS or entry is not entries[-1]:
                 machine.on_progress()
             if client == self.proposals.client:

@@ -55,6 +55,7 @@ from wraft.core._driver.quota import QuotaAlarm
 from wraft.core._driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core._driver.remote_clients import RemoteClient, RemoteClients
 from wraft.core._driver.state_copies import StateCopies
+from wraft.core._driver.throttle import Throttle
 from wraft.core._driver.timer_queue import TimerQueue
 from wraft.core._journal.writer import JournalWriter, LoadedStorage
 from wraft.core._state_machine.sessions import decode_session_commands
@@ -170,6 +171,7 @@ class Driver:
         "quota",
         "raft",
         "state_copies",
+        "throttle",
     )  # fmt: skip
 
     def __init__(
@@ -218,8 +220,16 @@ class Driver:
             limit=MAX_PENDING,
         )
         self._inbox: list[Input] = []
+        self.throttle = Throttle(self._on_rejected)
         self._applier = Applier(
-            machine, proposals, queue, self.clients, self._compaction, clock, self._enqueue
+            machine,
+            proposals,
+            queue,
+            self.clients,
+            self._compaction,
+            self.throttle,
+            clock,
+            self._enqueue,
         )
         machine.on_progress = self._keep_alive
         self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
@@ -240,12 +250,14 @@ class Driver:
         self._timers = TimerQueue(
             {
                 proposals: proposals.due,
+                self.throttle: self.throttle.due,
                 self.operations: self.operations.due,
                 self._reads: self._reads.due,
                 self.datagrams: self.datagrams.due,
                 self._log_clock: self._log_clock.due,
                 self.state_copies: self.state_copies.due,
                 self.corruption: self.corruption.due,
+                self.corruption.local_checks: self.corruption.local_checks.due,
                 queue: lambda now: queue.retry(now, raft),
             }
         )
@@ -680,11 +692,12 @@ class Driver:
             or self.peer_headers.other_clusters
         )
 
-    def _run_steps(self, *, tick: bool) -> None:
+    def _run_steps(self, *, tick: bool) -> None:  # noqa: C901, PLR0912 - the hot path
         now = self._now = self.clock()
         if now >= self._timers.deadline:
             self.is_routine = False
             self._timers.run(now, self._enqueue)
+            now = self._now = max(now, self.raft.now)  # A digest may have kept this member busy.
         proposals, steps = self._proposals, 0
         while self.error is None:  # A callback may halt the member.
             inputs = self._inbox
@@ -701,6 +714,11 @@ class Driver:
                     return
             steps += 1
             self._inbox = []
+            # A member that applies nothing would never open the window again.
+            if self.throttle.window and self.raft.leader and self.machine.error is None:
+                inputs = self.throttle.admit(inputs, now)
+                if self.error is not None:
+                    return
             if self._unreported_write:
                 inputs.insert(0, Persisted(self._unreported_write))
                 self._unreported_write = 0
@@ -712,6 +730,10 @@ class Driver:
                 self._carry_out_changes(out)
                 if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
                     self._keep_alive()
+
+    def _on_rejected(self, answers: list[Answer]) -> None:
+        self._proposals.on_answers(answers)
+        self.clients.on_answers(answers)
 
     def _carry_out_changes(self, out: Output) -> None:
         """Execute the output of a step in which anything may have changed."""
@@ -788,6 +810,7 @@ class Driver:
         if out.install is not None:
             self._applier.install(out.install)
             corruption.on_installed()
+            self._keep_alive()
         if 0 < corruption.stop_at <= self.raft.applied_index:
             entries = self._apply_until_digest(out)
         if machine.error is None:
@@ -874,8 +897,8 @@ class Driver:
         self._keep_alive()
         if (seconds := self.clock() - started) > self._config.election_timeout / 2:
             _log.warning(
-                "member %s was blocked for %.1f s while taking a snapshot, which can cause "
-                "an election: make the state smaller, or raise the election timeout",
+                "member %s was blocked for %.1f s while taking a snapshot, which delays "
+                "its clients: make the state smaller",
                 self.raft.node_id,
                 seconds,
             )

@@ -54,6 +54,10 @@ MAX_SMALL_BATCHES: Final = 4
 SMALL_BATCH: Final = 64
 """Up to this many proposals always share an entry, whose overhead is that of ten proposals."""
 
+_OVERLOADED: Final = (
+    "commands arrive faster than the cluster can apply them, so this one is not applied: "
+    "try again later, with fewer concurrent calls"
+)
 _NO_LEADER: Final = "no leader was found in time: the command is not applied"
 
 
@@ -168,6 +172,8 @@ class Proposals(Timed):
         """The last known leader, for error messages."""
         self.waiting: list[bytes] = []
         """The newest commands, which are not in a batch yet."""
+        self.window = 0
+        """The member's ``Throttle.window``. It cannot split batches, so they must be small."""
         self._retry_interval = config.retry_interval
         self._limit = MAX_PENDING
         self._max_bytes = MAX_UNCOMMITTED_BYTES
@@ -296,6 +302,10 @@ class Proposals(Timed):
             commands = tuple(waiting)
         else:
             commands = take_fitting(waiting, len(self.pending), self._batch_bytes)
+            if self.window:
+                # Later batches grow, so that a burst does not turn into thousands of them.
+                in_flight = len(self.pending) - len(waiting)
+                commands = commands[: max(self.window, in_flight // 8)]
             if self._alone:
                 commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
@@ -390,7 +400,7 @@ class Proposals(Timed):
                     continue  # Another attempt was answered before.
                 batch.attempts -= 1
                 if answer.status == OVERLOADED and not batch.attempts:
-                    self._fail(batch, Overloaded, "uncommitted bytes", self._max_bytes)
+                    self._fail(batch, Overloaded, _OVERLOADED)
         if closed:
             self._drop_closed_batches()
 

@@ -82,10 +82,10 @@ _CHECK_INTERVAL: Final = 32 * 1024
 ORDINARY_SECONDS: Final = 0.0001
 """The time that an ordinary command may take. The journal's size bounds the replay of these."""
 
-_SLOW_SECONDS_PER_BYTE: Final = 0.1 / 2**20
-"""Time beyond that triggers a snapshot at 0.1 s per MiB of the last one, with a minimum of 0.1 s.
-Decoding a MiB can take that long, and the ratio limits how much slow commands cause to be
-written."""
+_SLOW_SECONDS_PER_BYTE: Final = 0.4 / 2**20
+"""Time beyond that triggers a snapshot at 0.4 s per MiB of the last one, with a minimum of 0.1 s.
+A refusal also takes time in proportion to the state's size, and a replay repeats it. At this ratio,
+dozens of them share one snapshot, which adds little to their cost."""
 
 
 def threshold_factor(node_id: NodeId) -> float:
@@ -129,7 +129,7 @@ class Compaction:
     def on_slow_entry(self, seconds: float, commands: int) -> None:
         """Note an entry that took longer than ``ORDINARY_SECONDS``, as it would on replay."""
         self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
-        size = max(2**20, self._checkpoint_bytes) * self._factor
+        size = max(2**18, self._checkpoint_bytes) * self._factor
         self.is_slow = self._slow_seconds >= size * _SLOW_SECONDS_PER_BYTE
 
     def on_checkpoint(self, size: int, snapshot_index: Index) -> None:

@@ -97,6 +97,7 @@ class Batches:
     def on_applied(self, applied: Applied) -> None:
         """Deliver the results of an applied batch."""
         self.answers += 1
+        self._proposals.window = applied.window
         self._proposed_at = max(self._proposed_at, applied.proposed_at)
         again = self._proposals.on_applied(
             applied.request, applied.outcomes, applied.attempt, self._proposed_at

@@ -463,7 +463,10 @@ class ServedClient:
         self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
     ) -> None:
         has_expired = any(outcome.status == EXPIRED for outcome in outcomes)
-        self.send(Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b""))
+        window = self._port.window if self._port else 0
+        self.send(
+            Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b"", window)
+        )
 
     def on_snapshot_installed(self) -> None:
         self.send(SnapshotInstalled())

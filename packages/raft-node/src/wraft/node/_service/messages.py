@@ -98,6 +98,8 @@ class Applied(msgspec.Struct, frozen=True, array_like=True, tag=3):
     proposed_at: Count
     attempt: bytes = b""
     """The data of the entry, if the session had expired. Empty otherwise."""
+    window: Count = 0
+    """See `Proposals.window`."""
 
 
 class Answers(msgspec.Struct, frozen=True, array_like=True, tag=4):
