@@ -26,7 +26,9 @@ RUNS: list[None] = []
 
 
 class Work(Struct):
-    mirror: ClassVar[bool] = False  # so that each command runs once
+    # Each command runs only once without these copies.
+    mirror: ClassVar[bool] = False
+    rollback: ClassVar[bool] = False
     done: int = 0
 
     @command
@@ -147,7 +149,8 @@ async def test_an_app_that_is_being_written_keeps_its_log(monkeypatch: pytest.Mo
         assert not storage.checkpoints
 
 
-def test_refusals_check_a_restored_snapshot_only_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_refusals_do_not_load_a_restored_snapshot_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Work, "rollback", True)
     replica, checked, decode = Replica(Work(7), check_seconds=None), [], StateDecoder.decode
     replica.machine.restore(replica.machine.snapshot())
 
@@ -159,4 +162,4 @@ def test_refusals_check_a_restored_snapshot_only_once(monkeypatch: pytest.Monkey
     for _ in range(3):
         with pytest.raises(Refused):
             replica.propose(Work.work(fails=True, seconds=0))
-    assert (replica.state.done, len(checked)) == (7, 1)
+    assert (replica.state.done, len(checked)) == (7, 0)

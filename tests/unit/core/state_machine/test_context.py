@@ -297,6 +297,8 @@ def test_a_rollback_repeats_the_same_random_numbers() -> None:
 class Large:
     """Counts what it is asked to do."""
 
+    mirror = False
+
     def __init__(self) -> None:
         self.total = 0
         self.calls: Counter[str] = Counter()

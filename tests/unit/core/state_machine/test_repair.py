@@ -51,6 +51,7 @@ LOOK_ALIKES: list[tuple[Any, Any]] = [
     (b"a", bytearray(b"a")),
     ([1], (1,)),
     ({1}, {True}),
+    ({None}, {0}),
     ({(1,)}, {(1.0,)}),
     ({}, defaultdict(list)),
     ({1: 0}, {True: 0}),
@@ -128,9 +129,9 @@ def test_any_changes_are_undone_exactly(kept_changes: int, monkeypatch: pytest.M
     monkeypatch.setattr(module, "_FEW", 3)
     monkeypatch.setattr(module, "_SLICE", 4)
     for seed in range(300):
-        target, source = Box(), Box()
+        target, source, random = Box(), Box(), Random()
         for state in source, target:
-            random = Random(seed)
+            random.seed(seed)
             state.value = generate(random, 3)
             for _ in range(kept_changes):  # These may leave cycles, and objects that occur twice.
                 change(random, state, [])
@@ -208,11 +209,13 @@ def test_a_refusal_copies_only_what_is_near_a_change(
 
 
 @pytest.mark.parametrize("step", [repair, copy_into])
-def test_a_long_step_sends_heartbeats(step: Callable[..., None]) -> None:
-    target, source = (Box({"one": Box([0] * 40_000)}) for _ in range(2))
+@pytest.mark.parametrize("kind", [list, set, dict.fromkeys])
+def test_a_long_step_sends_heartbeats(step: Callable[..., None], kind: Any) -> None:
+    target, source = (Box({"one": Box(kind(range(100_001)))}) for _ in range(2))
     heartbeats = []
     step(target, source, lambda: heartbeats.append(1))
-    assert len(heartbeats) >= 4
+    assert len(heartbeats) >= 10
+    assert target == source
 
 
 def test_a_refusal_keeps_what_a_nondeterministic_command_was_seen_to_store() -> None:

@@ -16,7 +16,7 @@ from copy import deepcopy
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from functools import cache
-from itertools import chain, islice
+from itertools import chain, islice, repeat
 from operator import attrgetter, is_
 from sys import getrefcount
 from types import NoneType, UnionType
@@ -29,6 +29,7 @@ from wraft.core._state_machine.copying import (
     field_setter,
     has_only_fields,
     is_atomic,
+    paced,
     shallow_copier,
 )
 from wraft.core._state_machine.cycles import encode
@@ -121,7 +122,7 @@ class _Repair:
         while len(one) > len(other):  # New keys come last.
             one.popitem()
         if len(one) < len(other) or not self._are_same_columns(one, other):
-            _use_keys(one, other)
+            self._use_keys(one, other)
         size = _slice_size(other)
         columns = (_slices(column, size) for column in (other, one.values(), other.values()))
         for keys, ones, others in zip(*columns, strict=True):
@@ -173,7 +174,7 @@ class _Repair:
     def _are_same_of_kind(self, ones: list[Any], others: list[Any], *, encode_alike: bool) -> bool:
         kind = type(others[0])
         if kind in (set, frozenset):
-            return ones == others and self._are_same_members(ones, others)
+            return self._are_same_sets(ones, others)
         if kind in (list, dict) or issubclass(kind, tuple):
             if not encode_alike and list(map(len, ones)) != list(map(len, others)):
                 return False
@@ -191,15 +192,24 @@ class _Repair:
             return False
         return True
 
-    def _are_same_members(self, ones: list[Any], others: list[Any]) -> bool:
-        """Compare equal sets more closely, since ``{1} == {True}``."""
-        if {str, int}.issuperset(map(type, chain(*ones, *others))):
+    def _are_same_sets(self, ones: list[Any], others: list[Any]) -> bool:
+        """``==`` would send no heartbeats, and would take ``{1}`` for ``{True}``."""
+        if list(map(len, ones)) != list(map(len, others)):
+            return False
+        if self._are_same_columns(chain(*ones), chain(*others)):
             return True
-        paired = (
-            map(dict(zip(one, one, strict=True)).get, other)
-            for one, other in zip(ones, others, strict=True)
-        )
-        return self._are_same_columns(chain.from_iterable(paired), chain.from_iterable(others))
+        ordered = chain.from_iterable(map(self._in_order_of, others, ones))
+        return self._are_same_columns(ordered, chain(*others))
+
+    def _in_order_of(self, other: set[Any], one: set[Any]) -> Iterator[Any]:
+        members = dict(zip(one, paced(one, self._on_progress), strict=True))
+        return map(members.get, other, repeat(...))
+
+    def _use_keys(self, one: dict[Any, Any], other: dict[Any, Any]) -> None:
+        """Give ``one`` the keys of ``other``, in their order. A missing value becomes None."""
+        values = list(map(one.get, paced(other, self._on_progress)))
+        one.clear()
+        one.update(zip(other, paced(values, self._on_progress), strict=True))
 
 
 def _are_same_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
@@ -240,14 +250,7 @@ def _of_kind(kind: type, values: list[Any]) -> list[Any]:
     return [value for value in values if type(value) is kind]
 
 
-def _use_keys(one: dict[Any, Any], other: dict[Any, Any]) -> None:
-    """Give ``one`` the keys of ``other``, in their order. A missing value becomes None."""
-    values = list(map(one.get, other))
-    one.clear()
-    one.update(zip(other, values, strict=True))
-
-
-def _columns(kind: type, values: list[Any], *, skip_simple: bool = False) -> list[Iterable[Any]]:
+def _columns(kind: Any, values: list[Any], *, skip_simple: bool = False) -> list[Iterable[Any]]:
     """Return the parts of values of one type. The columns are lazy, so they hold no references."""
     if issubclass(kind, dict):
         return [chain.from_iterable(values), chain.from_iterable(map(dict.values, values))]
