@@ -8,7 +8,7 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.rig import Rig
-from wraft.core import Context, command
+from wraft.core import Config, Context, command
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._wire.messages import AppendEntries
 
@@ -66,3 +66,17 @@ def test_a_large_state_is_checked_in_a_later_turn_than_its_digest(
     assert (len(hashed_at), rig.machine.unstorable) == (1, None)
     rig.wait(rig.config.compare_interval)
     assert "cannot be stored" in str(rig.machine.unstorable)
+
+
+@pytest.mark.parametrize("role", ["lead", "follow"])
+def test_members_with_a_large_snapshot_wait_longer_for_each_other(role: str) -> None:
+    state: Any = Stock(text="x" * 2**24)
+    config = Config(election_timeout=0.2, heartbeat_interval=0.02)
+    rig = Rig("abc", state=state, config=config).lead()
+    rig.driver.request_snapshot()
+    if role == "follow":
+        rig.follow_in_next_term("b")
+    rig.wait(0.6)
+    assert rig.raft.leader is not None
+    rig.wait(0.6)
+    assert rig.raft.leader is None

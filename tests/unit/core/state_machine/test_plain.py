@@ -125,6 +125,17 @@ def test_an_object_that_is_stored_twice_is_found_across_batches() -> None:
     assert doubtful_parts(state_of(Dog, dogs), Pace()) is None
 
 
+Kennel = defstruct("Kennel", [("dog", Dog)], frozen=True)
+
+
+@pytest.mark.parametrize("kind", [tuple[Dog], tuple[Dog, ...], Kennel])
+def test_a_mutable_part_of_a_shared_immutable_value_is_stored_twice(kind: Any) -> None:
+    values = [Kennel(Dog()) if kind is Kennel else (Dog(),) for _ in range(1500)]
+    assert doubtful_parts(state_of(kind, values), Pace()) == []
+    values[-1] = values[0]
+    assert doubtful_parts(state_of(kind, values), Pace()) is None
+
+
 def test_objects_with_hooks_still_make_the_round_trip() -> None:
     serializer = serializer_of(state := Names([Name("a") for _ in range(1500)]))
     state.names[1200].text = " a"

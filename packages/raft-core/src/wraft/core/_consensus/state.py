@@ -61,6 +61,11 @@ from wraft.core._wire.messages import (
 from wraft.core.errors import InvariantBroken
 
 
+def _pause_allowance(snapshot: Snapshot | None) -> float:
+    """Return 0.25 s per 8 MiB. A garbage collection can take half that, at any moment."""
+    return 0.0 if snapshot is None else 0.25 * (len(snapshot.data) // (8 * 2**20))
+
+
 class RaftState:
     """The state of one member. Outside of ``consensus`` its attributes are read-only.
 
@@ -101,6 +106,7 @@ class RaftState:
         "log_summaries",
         "node_id",
         "now",
+        "pause_allowance",
         "pending_writes",
         "removal_notice_since",
         "removed",
@@ -150,6 +156,8 @@ class RaftState:
         self.log = Log(
             restored.entries, base_index=restored.base_index, base_term=restored.base_term
         )
+        self.pause_allowance = _pause_allowance(restored.snapshot)
+        """How much longer a leader and its followers wait for each other with a large state."""
         self.snapshot: Snapshot | None = restored.snapshot
         self.survivor = restored.incarnation.survivor
         """The ``Header.survivor`` that came with the first entries, and is stored with them."""
@@ -342,10 +350,12 @@ class RaftState:
         self.election_deadline = self.now + (timeout + timeout * self.rng.random())
         if self.idleness.is_idle:
             self.election_deadline += self._idle_allowance()
+        if self.pause_allowance and self.leader is not None:
+            self.election_deadline += self.pause_allowance
 
     def leader_timeout(self) -> float:
         """Return how long a leader and its followers wait to hear from each other."""
-        return self.config.election_timeout + self._idle_allowance()
+        return self.config.election_timeout + self._idle_allowance() + self.pause_allowance
 
     def _idle_allowance(self) -> float:
         """Return how much longer an idle leader and its followers wait for each other."""
@@ -417,13 +427,17 @@ class RaftState:
         self.pending_writes.truncate(index)
         self.truncate_configurations(index)
 
+    def set_snapshot(self, snapshot: Snapshot) -> None:
+        self.snapshot = snapshot
+        self.pause_allowance = _pause_allowance(snapshot)
+
     def install(self, snapshot: Snapshot) -> None:
         """Replace the whole log with a leader's snapshot.
 
         The log either ends before the snapshot or conflicts with it, so no committed entry is lost.
         """
         self.log.reset(snapshot.index, snapshot.term)
-        self.snapshot = snapshot
+        self.set_snapshot(snapshot)
         self.encoded_snapshot = None
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index

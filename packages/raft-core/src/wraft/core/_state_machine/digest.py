@@ -106,7 +106,7 @@ def digest_of(
     if isinstance(state, ComparedState):
         columns[f"compared() {version} {_layout(kind)}"] = [state.compared()]
     elif is_compared(state):
-        of_fields = _columns([state], _type_info(kind))
+        of_fields = _columns([state], _type_info(kind), pace)
     parts, size = {}, 0
     for name, items in chain(columns.items(), of_fields):
         # One value that cannot be stored must not turn off the comparison of all other fields.
@@ -114,16 +114,16 @@ def digest_of(
             data = _encode(_each(items, pace))
             parts[name] = _hash(data)
             size += len(data)
-            pace.add(len(items))
             pace.add_bytes(data)
     value = _hash(b"".join(parts[name] for name in sorted(parts)))
     return Digest(value, size, parts, is_compared(state), failed_count)
 
 
 def _columns(
-    items: Sequence[Any], kind: inspect.Type, *path: str
+    items: Sequence[Any], kind: inspect.Type, pace: Pace, *path: str
 ) -> Iterator[tuple[str, Sequence[Any]]]:
     """Split values of one type by their fields. A column's name has its path and its type."""
+    pace.add(len(items))
     expected = _split_classes(kind)
     may_split = len(path) < _MAX_PATH and (expected or isinstance(kind, inspect.UnionType))
     classes = set(map(type, items)) if may_split else set()
@@ -131,14 +131,16 @@ def _columns(
     if isinstance(kind, inspect.StructType | inspect.DataclassType) and fits:
         for field in kind.fields:
             column = list(map(attrgetter(field.name), items))
-            yield from _columns(column, field.type, *path, field.encode_name)
+            yield from _columns(column, field.type, pace, *path, field.encode_name)
     elif isinstance(kind, inspect.DictType) and fits:
         yield " ".join((*path, "{keys}", _describe(kind.key_type))), list(map(list, items))
         values = [value for item in items for value in item.values()]
-        yield from _columns(values, kind.value_type, *path, "{values}")
+        yield from _columns(values, kind.value_type, pace, *path, "{values}")
     elif isinstance(kind, inspect.ListType | inspect.VarTupleType) and fits:
         yield " ".join((*path, "[lengths]")), list(map(len, items))
-        yield from _columns(list(chain.from_iterable(items)), kind.item_type, *path, "[items]")
+        yield from _columns(
+            list(chain.from_iterable(items)), kind.item_type, pace, *path, "[items]"
+        )
     elif isinstance(kind, inspect.UnionType) and classes and any(map(_split_classes, kind.types)):
         # If the union's types change, ``migrate`` may move values between them, so don't compare.
         path = (*path, _kinds(kind))
@@ -148,7 +150,7 @@ def _columns(
         yield " ".join((*path, _describe(kind))), [item for item in items if not names[type(item)]]
         for name, member in sorted({_kinds(one): one for one in kind.types}.items()):
             column = [item for item in items if names[type(item)] == name]
-            yield from _columns(column, member, *path, name)
+            yield from _columns(column, member, pace, *path, name)
     elif items:
         yield " ".join((*path, _describe(kind))), items
 

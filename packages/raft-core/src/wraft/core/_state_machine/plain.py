@@ -15,6 +15,7 @@ from functools import cache
 from inspect import getattr_static
 from itertools import chain, islice, repeat
 from operator import attrgetter, ge, gt, itemgetter, le, lt
+from sys import getrefcount
 from types import MemberDescriptorType, NoneType
 from typing import Any, Final, TypeAlias, get_origin
 from uuid import UUID
@@ -25,6 +26,9 @@ from wraft.core._pace import Pace
 from wraft.core._state_machine.stored import HasFields, is_array, may_be_unset
 from wraft.core._state_machine.values import is_mutable
 from wraft.core._wire.decoding import type_info
+
+HELD_ONCE: Final = max(map(getrefcount, [object()])) + 1
+"""The reference count of an object that only its parent and the list of a search hold."""
 
 _MAX_DEPTH: Final = 100
 """Far below ``MAX_NESTING``, so a plain value is neither too deep nor cyclic."""
@@ -75,15 +79,23 @@ _DOUBTS: Final = (_NotPlain, KeyError, AttributeError, ValueError, RecursionErro
 class _Walk:
     """What the check of a whole State keeps track of."""
 
-    __slots__ = ("hooked", "pace", "seen")
+    __slots__ = ("hooked", "may_repeat", "pace", "seen")
 
     def __init__(self, pace: Pace) -> None:
         self.pace = pace
         self.seen: set[int] = set()
+        self.may_repeat = False
+        """Whether one reference may be followed twice, as that from a shared tuple to a list."""
         self.hooked: list[tuple[Any, list[object]]] = []
         """The outermost objects whose decoding runs the user's code, with their annotations."""
 
-    def require_unseen(self, values: list[object]) -> None:
+    def visit(self, values: list[object], *, mutable: bool) -> None:
+        """Raise if a mutable object occurs twice. Most have one reference, and need no record."""
+        if not self.may_repeat and max(map(getrefcount, values)) <= HELD_ONCE:
+            return
+        if not mutable:
+            self.may_repeat = True
+            return
         expected = len(self.seen) + len(values)
         self.seen.update(map(id, values))
         if len(self.seen) != expected:
@@ -272,13 +284,15 @@ def _with_round_trip(kind: Any, inner: _Check) -> _Check:
 
 def _check_fields(kind: type, shapes: dict[str, _Shape]) -> _Check:
     fields, names = [(attrgetter(name), shape) for name, shape in shapes.items()], set(shapes)
-    has_dict, must_be_unique = bool(kind.__dictoffset__), is_mutable(kind)
+    has_dict, mutable = bool(kind.__dictoffset__), is_mutable(kind)
 
     def check(values: list[object], walk: _Walk | None, depth: int) -> None:
         if depth > _MAX_DEPTH or (has_dict and not all(map(names.issuperset, map(vars, values)))):
             raise _NotPlain
-        if walk and must_be_unique:
-            walk.require_unseen(values)
+        if walk:
+            walk.visit(values, mutable=mutable)
+            if has_dict and min(map(len, map(vars, values))) < len(names):
+                walk.may_repeat = True  # A value may come from the class.
         if walk or len(values) >= _MIN_COLUMN:
             for get, shape in fields:
                 _check_column(map(get, values), shape, walk, depth)
@@ -296,7 +310,7 @@ def _check_typed_dict(shapes: dict[str, _Shape], required: set[str]) -> _Check:
 
     def check(values: list[Any], walk: _Walk | None, depth: int) -> None:
         if walk:
-            walk.require_unseen(values)
+            walk.visit(values, mutable=True)
         _check_column(chain.from_iterable(values), keys, walk, depth)
         for name, shape in shapes.items():
             having = values if name in required else [one for one in values if name in one]
@@ -308,7 +322,7 @@ def _check_typed_dict(shapes: dict[str, _Shape], required: set[str]) -> _Check:
 def _check_dict(keys: _Shape, items: _Shape) -> _Check:
     def check(values: list[Any], walk: _Walk | None, depth: int) -> None:
         if walk:
-            walk.require_unseen(values)
+            walk.visit(values, mutable=True)
         _check_column(chain(*values), keys, walk, depth)
         _check_column(chain(*map(dict.values, values)), items, walk, depth)
 
@@ -316,11 +330,11 @@ def _check_dict(keys: _Shape, items: _Shape) -> _Check:
 
 
 def _check_items(kind: type, shape: _Shape) -> _Check:
-    must_be_unique = is_mutable(kind)
+    mutable = is_mutable(kind)
 
     def check(values: list[Any], walk: _Walk | None, depth: int) -> None:
-        if walk and must_be_unique:
-            walk.require_unseen(values)
+        if walk:
+            walk.visit(values, mutable=mutable)
         _check_column(chain(*values), shape, walk, depth)
 
     return check
@@ -328,6 +342,8 @@ def _check_items(kind: type, shape: _Shape) -> _Check:
 
 def _check_tuple(shapes: list[_Shape]) -> _Check:
     def check(values: list[Any], walk: _Walk | None, depth: int) -> None:
+        if walk:
+            walk.visit(values, mutable=False)
         for column, shape in zip(zip(*values, strict=True), shapes, strict=True):
             _check_column(column, shape, walk, depth)
 
