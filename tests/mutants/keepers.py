@@ -76,6 +76,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "return state",
     ),
     Mutant(
+        "a snapshot keeps what each copy of the State has added to a shared list",
+        "test_an_item_that_was_added_twice_reaches_no_snapshot",
+        "core/_state_machine/sharing.py",
+        "raise SharedObject(self.error)",
+        "pass",
+    ),
+    Mutant(
         "migrate never gets a state that cannot be stored",
         "test_a_correcting_release_heals_a_wrong_value",
         "core/_state_machine/state_machine.py",

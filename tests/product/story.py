@@ -31,7 +31,7 @@ from tests.product.versions import (
     RANDOM,
     UNRELATED,
     UNSTORABLE,
-    check_timers,
+    check_saved_file,
     versions_of,
 )
 from tests.product.world import Connectivity, Device, DishonestWorld, Element, World
@@ -386,7 +386,7 @@ class Story:
         self.reached.add("claim: any one can be closed")
 
     async def check_file(self, text: str, source: Element, person: Person) -> None:
-        check_timers(text)
+        check_saved_file(text)
         self._ship("correct")
         key = person.key  # The page may move to a new link while the file is being opened.
         device, promise = self.world.new_device(), "a copy is complete"
@@ -405,7 +405,7 @@ class Story:
         self.check_kind((device.fragment or "").strip("#/"), key)
         await device.click((await device.look()).all("panel-toggle")[0])
         await self._expect(device, lambda page: bool(page.find("save-file")), promise)
-        check_timers(await device.download((await device.look()).all("save-file")[0]) or "")
+        check_saved_file(await device.download((await device.look()).all("save-file")[0]) or "")
         await device.close()
 
     def check_kind(self, copy: str, source: str) -> None:

@@ -40,6 +40,7 @@ _ITEMS = {"todo": "todos", "booking": "slots"}
 _MEMBERS = """
 reminders_{number}: list[int] = []
 stamp: str | int = ""
+marks: list[str] = []
 
 @command
 def remind(self, context: Context) -> None:
@@ -65,6 +66,9 @@ def migrate_command(command: dict[str, object], version: int) -> dict[str, objec
     return command
 """
 _ON_ADD = "self.reminders_{number}.append(context.call_at(context.now + 1e6, type(self).remind))"
+# They store a global and modify it, which each copy of the State must see exactly once.
+_GLOBAL = "class Settings: marks = ['default']"
+_STORE_GLOBAL = "self.marks = Settings().marks; self.marks.append('added')"
 _STORE_BAD_VALUE = """
 from collections import deque
 from fractions import Fraction
@@ -98,10 +102,12 @@ def view(state, room, careful_view=view):
 """
 
 
-def check_timers(text: str) -> None:
-    """Check that a saved file has exactly the timers that its state lists."""
+def check_saved_file(text: str) -> None:
+    """Check that a saved file has exactly the timers that its state lists, and nothing twice."""
     if "state" not in (file := json.loads(text)):
         raise BrokenPromise("a copy is complete", "people cannot read the file")
+    if (marks := file["state"].get("marks")) and marks != ["default", "added"]:
+        raise BrokenPromise("a copy is complete", f"a shared list has become {marks}")
     listed = [one for key, ids in file["state"].items() if "reminders" in key for one in ids]
     if listed != sorted(map(int, file.get("timers", ()))):
         raise BrokenPromise("a copy is complete", f"{file.get('timers')} are not {listed}")
@@ -197,6 +203,8 @@ def _edit(source: str, number: int) -> str:
     add.body[:0] = ast.parse(_ON_ADD.format(number=number)).body
     if number in {UNSTORABLE, UNRELATED}:
         add.body += ast.parse(_STORE_BAD_VALUE.format(text=text)).body
+    add.body += ast.parse(_STORE_GLOBAL).body
+    module.body.insert(module.body.index(state), ast.parse(_GLOBAL).body[0])
     members = _MEMBERS.format(
         number=number,
         is_broken=number == BROKEN,

@@ -272,13 +272,21 @@ def test_a_command_named_restore_cannot_create_an_attribute_either() -> None:
         Replica(Bin(), check_seconds=None).propose(Bin.restore())
 
 
-def test_a_change_outside_a_command_is_found() -> None:
+@pytest.mark.parametrize(
+    "mirror, error",
+    [
+        (True, "Game.order was changed"),
+        (False, r"Game.order\[0\] is 'you', but 'me': it was changed"),
+    ],
+)
+def test_a_change_outside_a_command_is_found(
+    mirror: bool, error: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Game, "mirror", mirror, raising=False)
     game = Replica(Game())
     game.propose(Game.sit())
     game.state.order[0] = "you"
-    with pytest.raises(
-        NondeterminismError, match=r"Game.order\[0\] is 'you', but 'me': it was changed"
-    ):
+    with pytest.raises(NondeterminismError, match=error):
         game.propose(Game.sit())
 
 
@@ -546,7 +554,7 @@ def test_a_restored_snapshot_is_no_change_outside_a_command_but_an_unstorable_va
 
 
 def test_a_state_with_its_own_snapshot_may_have_caches_and_locks_but_must_restore_it() -> None:
-    large, locked = Replica(Large()), Large()
+    large, locked = Replica(Large()), type("Locked", (Large,), {"mirror": False})()
     vars(locked)["lock"] = threading.Lock()
     for replica in large, Replica(locked):
         replica.propose(1)

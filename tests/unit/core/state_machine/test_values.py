@@ -139,7 +139,7 @@ class Rejected(Exception):
 
 
 def source_of(value: Any) -> abc.Callable[[], Any]:
-    """Hide a value from the search for globals, which would copy the State after each command."""
+    """Hide a value from the search for globals, which would give the State a copy of it."""
     return repeat(value).__next__
 
 
@@ -220,6 +220,8 @@ def in_snapshot(case: Case) -> tuple[Any, Any]:
 
     cls = shape.define(Union[case.kind.annotation, None], store=command(store))  # noqa: UP007
     replica, restarted = replica_of(cls), replica_of(cls)
+    # All copies share the hidden value on purpose, because copying it could alter it.
+    vars(replica.machine.program)["check_sharing"] = lambda: None
     try:
         replica.propose(cls.store())
     except CommandFailed as error:

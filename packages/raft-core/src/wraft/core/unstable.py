@@ -89,7 +89,6 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.cycles import require_acyclic
     from wraft.core._state_machine.introspection import (
         app_name_of,
-        apply_function,
         serializer_of,
         types_of_apply,
     )
@@ -102,6 +101,7 @@ if TYPE_CHECKING:
         releases_of,
         stored_version,
     )
+    from wraft.core._state_machine.sharing import Sharing
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
     from wraft.core._state_machine.unstorable import export_json
     from wraft.core._state_machine.values import ValueChanged, difference
@@ -133,10 +133,10 @@ else:
         "_state_machine.codec": ["Codec"],
         "_state_machine.conversion": ["Converter"],
         "_state_machine.copying": ["copy_of"],
+        "_state_machine.sharing": ["Sharing"],
         "_state_machine.cycles": ["require_acyclic"],
         "_state_machine.introspection": [
             "app_name_of",
-            "apply_function",
             "serializer_of",
             "types_of_apply",
         ],

@@ -6,7 +6,6 @@ from wraft.core import Call, StateChecks
 from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
 from wraft.core._state_machine.commands import QueryOf
-from wraft.core._state_machine.copying import copy_into
 from wraft.core._state_machine.sessions import (
     OWNER,
     SessionCommands,
@@ -17,7 +16,7 @@ from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.timeline import MAX_TIMERS, TIMER_INTERVAL
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core.errors import CommandFailed, NondeterminismError, QueryFailed
-from wraft.core.interfaces import HasApplyState, SnapshotState
+from wraft.core.interfaces import HasApplyState
 
 S_co = TypeVar("S_co", covariant=True)
 C = TypeVar("C")
@@ -56,12 +55,9 @@ class Replica(Generic[S_co]):
         self._checks = None
         if check_seconds is not None:
             self._checks = StateChecks(self._nondeterminism.append, seconds=check_seconds)
-        self.machine: StateMachine = (
-            StateMachine(untyped) if self._checks is None else self._checks.machine(untyped)
-        )
+        new_machine = StateMachine if self._checks is None else self._checks.machine
+        self.machine: StateMachine = new_machine(untyped, is_shared=True)
         """The state machine that wraps the state, as in a member."""
-        if not isinstance(state, SnapshotState):
-            copy_into(state, state)  # A default may be a global.
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
         self._errors: list[Exception] = []

@@ -10,10 +10,8 @@ import msgspec
 
 from wraft.core import Call, Context
 from wraft.core._state_machine.digest import digest_of
-from wraft.core._state_machine.introspection import (
-    apply_function,
-    types_of_apply,
-)
+from wraft.core._state_machine.introspection import types_of_apply
+from wraft.core._state_machine.sharing import Sharing
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.values import difference
 from wraft.core.errors import (
@@ -197,6 +195,10 @@ class StateConformance:
     def _commands(self) -> Sequence[Any]:
         return self.commands()  # Only once, because each call draws new ids.
 
+    @cached_property
+    def _sharing(self) -> Sharing:
+        return Sharing(self.make())
+
     def _difference(self, one: State, other: State) -> str | None:
         """Describe where two states differ. Equal sets may encode in different orders."""
         if self.encode(one) == self.encode(other):
@@ -240,7 +242,7 @@ class StateConformance:
         now = 1_800_000_000.0 + number
         context = Context(self.sender(number), now, number, 1 + number * 1000)
         try:
-            return "returned", apply_function(state)(command, context)
+            return "returned", self._sharing.apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
             return "raised", f"{type(error).__name__}: {error}"
 

@@ -14,8 +14,8 @@ from wraft.core.unstable import (
     Contents,
     Guess,
     NotOptimistic,
+    Sharing,
     Timer,
-    apply_function,
     copy_of,
     stored_version,
     types_of_apply,
@@ -29,6 +29,7 @@ class OptimisticState:
     def __init__(self) -> None:
         self._failed: set[Change] = set()
         self._not_optimistic: set[Change] = set()
+        self._sharing: Sharing | None = None
 
     def of(
         self, copy: Callable[[], Contents], changes: Iterable[Change], guess: Callable[..., Guess]
@@ -39,7 +40,8 @@ class OptimisticState:
         self._not_optimistic.intersection_update(pending)
         while shown := self._shown(pending):
             state, timeline, _ = contents = copy()
-            apply = apply_function(state)
+            self._sharing = self._sharing or Sharing(state)
+            apply = self._sharing.apply_function(state)
             # Round-trip the command as the log would: the state may keep an argument, and an
             # int may have been passed for a float.
             kind = GenericAlias(list, types_of_apply(state)[0])
