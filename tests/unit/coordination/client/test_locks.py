@@ -11,6 +11,7 @@ import pytest
 from tests.unit.coordination.client.members import Proxy, alone, member, name_of, three
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict, Holder, Lock, LockLost
+from wraft.core import Overloaded
 
 SOON = 0.5
 """The time of a lease that shall end."""
@@ -98,6 +99,20 @@ async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
             members.heal()
         assert set(leaders) == {0, 1, 2}
         assert leaders[0] == leaders[-1], "it was elected again at the end"
+
+
+async def test_a_candidate_keeps_waiting_under_overload(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def reject_once(*_: object) -> None:
+        del node.propose
+        raise Overloaded("from the cluster")
+
+    async def job(_lock: Lock) -> None:
+        raise Overloaded("from the job")
+
+    async with member() as node:
+        monkeypatch.setitem(vars(node), "propose", reject_once)
+        with pytest.raises(Overloaded, match="from the job"):
+            await Cluster(node).lead("job", job)
 
 
 async def test_a_paused_job_whose_write_is_refused_runs_again() -> None:

@@ -1,17 +1,20 @@
 """`Cluster`, the main API of this package."""
 
+import asyncio
 import os
 import socket
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from wraft.coordination._claims import Lock, Queue
 from wraft.coordination._errors import Conflict, LockLost
 from wraft.coordination._lease import Connection
 from wraft.coordination._state import MAX_DELETED, Coordination, Entry, Holder
-from wraft.core import NoLeader, OutcomeUnknown, RaftError
+from wraft.core import NoLeader, OutcomeUnknown, Overloaded, RaftError
 
 T = TypeVar("T")
+
+_OVERLOAD_PAUSE: Final = 0.5
 
 
 class Cluster:
@@ -145,6 +148,10 @@ class Cluster:
             except (NoLeader, OutcomeUnknown):
                 if is_elected:  # The job raised it.
                     raise
+            except Overloaded:
+                if is_elected:
+                    raise
+                await asyncio.sleep(_OVERLOAD_PAUSE)
 
 
 def _conflict(key: str) -> Conflict:
