@@ -33,8 +33,9 @@ class Leader:
     """Its commands take virtual time."""
 
     def __init__(self) -> None:
-        self.state: Any = Work()
-        self.rig = Rig("abc", state=self.state).lead()
+        state: Any = Work()
+        self.state: Work = state
+        self.rig = Rig("abc", state=state).lead()
         self.proposed = 0
         self.results: dict[int, object] = {}
 

@@ -718,7 +718,7 @@ class Driver:
             if self.throttle.window and self.raft.leader and self.machine.error is None:
                 inputs = self.throttle.admit(inputs, now)
                 if self.error is not None:
-                    return
+                    return  # type: ignore[unreachable]  # Rejections run callbacks too.
             if self._unreported_write:
                 inputs.insert(0, Persisted(self._unreported_write))
                 self._unreported_write = 0

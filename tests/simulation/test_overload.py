@@ -1,0 +1,22 @@
+"""Queueing and rejecting batches breaks no guarantee, whatever else fails."""
+
+from unittest.mock import patch
+
+import pytest
+
+from wraft.core._driver import apply, throttle
+from wraft.core._driver.driver import Driver
+from wraft.testing import PROFILES, simulate
+
+
+@pytest.mark.nightly
+def test_members_that_are_always_overloaded_stay_correct() -> None:
+    """Simulated commands take no time, so every entry is made to count as slow."""
+    with (
+        patch.object(apply, "SLOW_ENTRY_SECONDS", -1),
+        patch.multiple(throttle, SLOW_ENTRY_SECONDS=-1, _SAMPLE_SECONDS=0, _fitting=lambda *_: 1),
+        patch.object(Driver, "_on_rejected", autospec=True, side_effect=Driver._on_rejected) as spy,
+    ):
+        for seed, profile in enumerate(PROFILES.values()):
+            simulate(seed, profile=profile)
+    assert spy.called
