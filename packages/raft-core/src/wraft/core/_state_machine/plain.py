@@ -120,7 +120,7 @@ def is_plain(value: object, kind: Any) -> bool:
     return True
 
 
-def doubtful_parts(state: object, pace: Pace) -> list[tuple[Any, list[object]]] | None:
+def doubtful_parts(state: Any, pace: Pace) -> list[tuple[Any, list[object]]] | None:
     """Return the objects that still need a round trip, in batches with their annotation.
 
     Return None if the whole State needs one: it is not plain, or holds a mutable object twice.
@@ -203,7 +203,7 @@ def _has_hooks(kind: Any, node: HasFields) -> bool:
     if hasattr(kind, "__post_init__") or hasattr(kind, "__attrs_attrs__"):
         return True
     if isinstance(node, inspect.NamedTupleType):
-        return kind.__bases__ != (tuple,)
+        return tuple not in kind.__bases__
     if isinstance(node, inspect.DataclassType) and kind.__new__ is not object.__new__:
         return True
     if is_array(node) and kind.__struct_config__.omit_defaults:
