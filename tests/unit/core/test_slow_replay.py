@@ -14,6 +14,7 @@ from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, Refused, command
 from wraft.core._state_machine.releases import releases_of
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import StateDecoder
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing import Replica
@@ -140,6 +141,19 @@ async def test_ordinary_commands_cause_no_snapshot() -> None:
         for _ in range(3):
             await ann.propose_many([Work.work(fails=False, seconds=0.00009)] * 1000)
         assert not storage.checkpoints
+
+
+async def test_snapshots_add_little_to_slow_refusals(monkeypatch: pytest.MonkeyPatch) -> None:
+    snapshot = StateMachine.snapshot
+
+    def slow_snapshot(machine: StateMachine) -> bytes:
+        time.sleep(3 * SECONDS)
+        return snapshot(machine)
+
+    monkeypatch.setattr(StateMachine, "snapshot", slow_snapshot)
+    async with member("ann", MemoryNetwork(), storage := CountingStorage()) as ann:
+        await refusals(ann)
+        assert storage.checkpoints == 2, "one that measures the cost, and one 60 refusals later"
 
 
 async def test_an_app_that_is_being_written_keeps_its_log(monkeypatch: pytest.MonkeyPatch) -> None:

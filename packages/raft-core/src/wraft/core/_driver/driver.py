@@ -895,7 +895,8 @@ class Driver:
         started, is_slow = self.clock(), self._compaction.is_slow
         data = self._compaction.take_snapshot(self.machine)
         self._keep_alive()
-        if (seconds := self.clock() - started) > self._config.election_timeout / 2:
+        seconds = self._compaction.snapshot_seconds = self.clock() - started
+        if seconds > self._config.election_timeout / 2:
             _log.warning(
                 "member %s was blocked for %.1f s while taking a snapshot, which delays "
                 "its clients: make the state smaller",

@@ -82,10 +82,14 @@ _CHECK_INTERVAL: Final = 32 * 1024
 ORDINARY_SECONDS: Final = 0.0001
 """The time that an ordinary command may take. The journal's size bounds the replay of these."""
 
-_SLOW_SECONDS_PER_BYTE: Final = 0.4 / 2**20
-"""Time beyond that triggers a snapshot at 0.4 s per MiB of the last one, with a minimum of 0.1 s.
-A refusal also takes time in proportion to the state's size, and a replay repeats it. At this ratio,
-dozens of them share one snapshot, which adds little to their cost."""
+_SLOW_SECONDS_PER_BYTE: Final = 0.1 / 2**20
+"""Time beyond that triggers a snapshot at 0.1 s per MiB of the last one, with a minimum of 0.1 s.
+Decoding a MiB can take that long, and the ratio limits how much slow commands cause to be
+written."""
+
+_SLOW_SNAPSHOT_SHARE: Final = 0.05
+"""Such snapshots add at most this share to the time of the slow commands, which may already be
+overloading the member. Refusals cannot simply be exempt, because a replay repeats them."""
 
 
 def threshold_factor(node_id: NodeId) -> float:
@@ -121,6 +125,8 @@ class Compaction:
         """The journal's size at the latest attempt to take a snapshot, or 0."""
         self.is_slow = False
         """Whether the entries since the latest snapshot would make a replay too slow."""
+        self.snapshot_seconds = 0.0
+        """How long the latest snapshot took. The driver measures it."""
         self._slow_seconds = 0.0
 
     def on_record(self, size: int) -> None:
@@ -129,8 +135,9 @@ class Compaction:
     def on_slow_entry(self, seconds: float, commands: int) -> None:
         """Note an entry that took longer than ``ORDINARY_SECONDS``, as it would on replay."""
         self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
-        size = max(2**18, self._checkpoint_bytes) * self._factor
-        self.is_slow = self._slow_seconds >= size * _SLOW_SECONDS_PER_BYTE
+        size = max(2**20, self._checkpoint_bytes) * self._factor
+        limit = max(size * _SLOW_SECONDS_PER_BYTE, self.snapshot_seconds / _SLOW_SNAPSHOT_SHARE)
+        self.is_slow = self._slow_seconds >= limit
 
     def on_checkpoint(self, size: int, snapshot_index: Index) -> None:
         self.snapshot_index = snapshot_index
