@@ -48,8 +48,19 @@ WITH_LOGGING = ("_driver.", "_observability.", "_state_machine.")
 WITH_IMPORTS = tuple(f"_state_machine.{name}" for name in ("code", "releases", "sources"))
 """Pure modules that may find and import code, which is the same in every run."""
 
-WITH_INTROSPECTION = tuple(
-    f"_state_machine.{name}" for name in ("copying", "cycles", "isolation", "unstorable", "values")
+WITH_INTROSPECTION = (
+    "_pace",
+    "_state_machine.copying",
+    "_state_machine.cycles",
+    "_state_machine.digest",
+    "_state_machine.global_data",
+    "_state_machine.isolation",
+    "_state_machine.plain",
+    "_state_machine.repair",
+    "_state_machine.sharing",
+    "_state_machine.unstorable",
+    "_state_machine.values",
+    "_wire.decoding",
 )
 """Pure modules that may inspect a State's objects, and name the types of its values."""
 
