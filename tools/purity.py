@@ -103,6 +103,8 @@ def _may_import(module: str, name: str) -> bool:
             return True
         case ["ast" | "importlib" | "pathlib" | "sys", *_]:
             return module in WITH_IMPORTS
+        case ["traceback", "clear_frames"]:
+            return module == "_state_machine.failures"
         case ["secrets", *_]:
             return module in WITH_SECRETS
         case ["logging", *_]:
