@@ -14,6 +14,7 @@ from tests.unit.core.test_keepers import People
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, Refused, command
 from wraft.core._state_machine.releases import releases_of
+from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import StateDecoder
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing import Replica
@@ -26,7 +27,9 @@ RUNS: list[None] = []
 
 
 class Work(Struct):
-    mirror: ClassVar[bool] = False  # so that each command runs once
+    # Each command runs only once without these copies.
+    mirror: ClassVar[bool] = False
+    rollback: ClassVar[bool] = False
     done: int = 0
 
     @command
@@ -140,6 +143,19 @@ async def test_ordinary_commands_cause_no_snapshot() -> None:
         assert not storage.checkpoints
 
 
+async def test_snapshots_add_little_to_slow_refusals(monkeypatch: pytest.MonkeyPatch) -> None:
+    snapshot = StateMachine.snapshot
+
+    def slow_snapshot(machine: StateMachine) -> bytes:
+        time.sleep(3 * SECONDS)
+        return snapshot(machine)
+
+    monkeypatch.setattr(StateMachine, "snapshot", slow_snapshot)
+    async with member("ann", MemoryNetwork(), storage := CountingStorage()) as ann:
+        await refusals(ann)
+        assert storage.checkpoints == 2, "one that measures the cost, and one 60 refusals later"
+
+
 async def test_an_app_that_is_being_written_keeps_its_log(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(releases_of(Work), "is_draft", True)
     async with member("ann", MemoryNetwork(), storage := CountingStorage()) as ann:
@@ -147,7 +163,8 @@ async def test_an_app_that_is_being_written_keeps_its_log(monkeypatch: pytest.Mo
         assert not storage.checkpoints
 
 
-def test_refusals_check_a_restored_snapshot_only_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_refusals_do_not_load_a_restored_snapshot_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Work, "rollback", True)
     replica, checked, decode = Replica(Work(7), check_seconds=None), [], StateDecoder.decode
     replica.machine.restore(replica.machine.snapshot())
 
@@ -159,4 +176,4 @@ def test_refusals_check_a_restored_snapshot_only_once(monkeypatch: pytest.Monkey
     for _ in range(3):
         with pytest.raises(Refused):
             replica.propose(Work.work(fails=True, seconds=0))
-    assert (replica.state.done, len(checked)) == (7, 1)
+    assert (replica.state.done, len(checked)) == (7, 0)

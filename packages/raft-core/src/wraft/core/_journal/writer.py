@@ -87,6 +87,10 @@ _SLOW_SECONDS_PER_BYTE: Final = 0.1 / 2**20
 Decoding a MiB can take that long, and the ratio limits how much slow commands cause to be
 written."""
 
+_SLOW_SNAPSHOT_SHARE: Final = 0.05
+"""Such snapshots add at most this share to the time of the slow commands, which may already be
+overloading the member. Refusals cannot simply be exempt, because a replay repeats them."""
+
 
 def threshold_factor(node_id: NodeId) -> float:
     """Return the factor by which a member scales its snapshot thresholds, between 0.75 and 1.
@@ -121,6 +125,8 @@ class Compaction:
         """The journal's size at the latest attempt to take a snapshot, or 0."""
         self.is_slow = False
         """Whether the entries since the latest snapshot would make a replay too slow."""
+        self.snapshot_seconds = 0.0
+        """How long the latest snapshot took. The driver measures it."""
         self._slow_seconds = 0.0
 
     def on_record(self, size: int) -> None:
@@ -130,7 +136,8 @@ class Compaction:
         """Note an entry that took longer than ``ORDINARY_SECONDS``, as it would on replay."""
         self._slow_seconds += max(0.0, seconds - commands * ORDINARY_SECONDS)
         size = max(2**20, self._checkpoint_bytes) * self._factor
-        self.is_slow = self._slow_seconds >= size * _SLOW_SECONDS_PER_BYTE
+        limit = max(size * _SLOW_SECONDS_PER_BYTE, self.snapshot_seconds / _SLOW_SNAPSHOT_SHARE)
+        self.is_slow = self._slow_seconds >= limit
 
     def on_checkpoint(self, size: int, snapshot_index: Index) -> None:
         self.snapshot_index = snapshot_index
