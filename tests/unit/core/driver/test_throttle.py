@@ -3,6 +3,7 @@
 import time
 from functools import partial
 from typing import Any, ClassVar
+from unittest.mock import patch
 
 import pytest
 from msgspec import Struct
@@ -13,7 +14,12 @@ from wraft.core import Context, Overloaded, command
 from wraft.core._config import MAX_UNCOMMITTED_BYTES
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.throttle import Throttle
-from wraft.core._state_machine.sessions import Outcome, SessionCommands, encode_session_commands
+from wraft.core._state_machine.sessions import (
+    Outcome,
+    SessionCommands,
+    decode_session_commands,
+    encode_session_commands,
+)
 from wraft.core._wire.messages import Answer
 
 
@@ -95,6 +101,19 @@ def test_isolated_slow_commands_cause_no_rejection(leader: Leader) -> None:
     assert leader.state.done == [*range(2002)]
     assert leader.rig.raft.log.last_index < 100, "commands still share entries"
     assert not leader.rig.driver.throttle.window
+
+
+def test_no_entry_of_a_burst_exceeds_the_window(leader: Leader) -> None:
+    leader.propose(1, 0.5)
+    leader.finish()
+    sizes = []
+    with patch.object(Throttle, "admit", autospec=True, side_effect=Throttle.admit) as admit:
+        leader.propose(1000, 0.5)
+        leader.finish()
+    for call in admit.call_args_list:
+        batches = [item.data for item in call.args[1] if isinstance(item, Proposed)]
+        sizes += [len(decode_session_commands(data).commands) for data in batches]
+    assert set(sizes) == {1}, "after a failover, another member would accept a larger one whole"
 
 
 def batch(request: int, key: str = "key") -> Proposed:

@@ -49,7 +49,8 @@ AllDone: TypeAlias = Callable[[list[Outcome] | RaftError], None]
 
 MAX_SMALL_BATCHES: Final = 4
 """How many small batches can be in flight; see ``Proposals.is_ready``."""
-
+_MAX_THROTTLED_BATCHES: Final = 32
+"""The rest of a burst waits, because the window may grow again and allow larger batches."""
 
 SMALL_BATCH: Final = 64
 """Up to this many proposals always share an entry, whose overhead is that of ten proposals."""
@@ -286,6 +287,8 @@ class Proposals(Timed):
         When many proposals are pending, a few new ones wait for the next results, because clients
         often propose again as soon as they get one, and a larger batch is cheaper.
         """
+        if self.window and len(self._batches) >= _MAX_THROTTLED_BATCHES:
+            return False
         return len(self.waiting) * MAX_SMALL_BATCHES >= (len(self.pending) or 1)
 
     def take(self, now: float, proposed_at: int) -> Proposed:
@@ -303,9 +306,7 @@ class Proposals(Timed):
         else:
             commands = take_fitting(waiting, len(self.pending), self._batch_bytes)
             if self.window:
-                # Later batches grow, so that a burst does not turn into thousands of them.
-                in_flight = len(self.pending) - len(waiting)
-                commands = commands[: max(self.window, in_flight // 8)]
+                commands = commands[: self.window]
             if self._alone:
                 commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
@@ -401,6 +402,8 @@ class Proposals(Timed):
                 batch.attempts -= 1
                 if answer.status == OVERLOADED and not batch.attempts:
                     self._fail(batch, Overloaded, _OVERLOADED)
+                    if self.window:
+                        self._reject_waiting()
         if closed:
             self._drop_closed_batches()
 
@@ -486,6 +489,12 @@ class Proposals(Timed):
             item = self._close(request)
             if item is not None:
                 item.done(error(*arguments))
+
+    def _reject_waiting(self) -> None:
+        """Reject the proposals that would queue behind a batch that has just been rejected."""
+        for request in self._drop_waiting(self.pending):
+            if (item := self._close(request)) is not None:
+                item.done(Overloaded(_OVERLOADED))
 
     def _expire(self, now: float) -> None:
         """Fail the proposals that have timed out.
