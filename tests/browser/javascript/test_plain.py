@@ -16,6 +16,15 @@ from tools.harness.site import build_site, release
 pytestmark = pytest.mark.slow
 
 MORE = """
+from wraft.core import query
+
+
+class TooMany(Refused):
+    def __init__(self, limit: int) -> None:
+        super().__init__("Too many.")
+        self.limit = limit
+
+
 class Row(Struct):
     id: str
     note: str | None = None
@@ -32,7 +41,17 @@ class Seats(Struct):
 
     @command
     def prepend(self, context: Context, row: Row, times: int = 1) -> None:
+        if times > 9:
+            raise TooMany(9)
         self.rows[:0] = [row] * times
+
+    @query
+    def last(self, count: int) -> list[Row]:
+        return self.rows[-count:]
+
+    @query
+    def pop(self) -> Row:
+        return self.rows.pop()
 
 """
 
@@ -67,12 +86,24 @@ def test_commands_are_shown_immediately_and_return_results_or_refusals(window: W
         const refusal = room.do.take({ seat: "A" }).catch((error) => [error.name, error.message]);
         return [...early, await result, await refusal, room.get().changes];""",
     ) == [True, [["take", {"seat": "A"}]], 1, ["Refused", "Seat A is taken."], []]
+    window.by_id("cancel-person").click()
     expect(window.page.get_by_role("button", name="Take A")).to_be_disabled()
+    assert run(
+        window,
+        """return room.do.prepend({ row: { id: "a" }, times: 10 })
+            .catch((error) => [room.isRefusal(error), error.name, error.type, error.details]);""",
+    ) == [True, "Refused", "TooMany", {"limit": 9}]
+    expect(window.page.get_by_text("Too many.")).to_have_count(0)
+    expect(window.page.get_by_text("Seat A is taken.")).to_have_count(0)
+    run(window, "room.do.take({ seat: 'A' })")
     expect(window.by_id("message")).to_have_text("Seat A is taken.Dismiss")
 
     run(window, "room.subscribe(() => (window.route = room.get().route)); room.navigate('/b');")
     window.page.wait_for_function("window.route === '/b'")
     assert window.fragment == run(window, "return room.link('/b')")
+    assert run(window, "room.navigate('/c', { replace: true }); return room.get().route") == "/c"
+    window.page.go_back()
+    window.page.wait_for_function("window.route === '/'")
     assert run(
         window,
         """await room.do.prepend({ row: { id: "old" } });
@@ -85,6 +116,21 @@ def test_commands_are_shown_immediately_and_return_results_or_refusals(window: W
         return [draws, rows.length, rows[50] === before.rows[0], taken === before.taken];""",
     ) == [2, 51, True, True]
     assert window.errors == []
+
+
+@pytest.mark.nightly
+def test_queries_see_pending_changes_and_keep_unchanged_results(window: Window) -> None:
+    assert run(
+        window,
+        """const last = (count) => room.get().query.last({ count });
+        room.do.prepend({ row: { id: "a" } });
+        const [one, two] = [last(1), last(2)];
+        await room.do.prepend({ row: { id: "b" } });
+        const found = [one.length, last(1) === one, last(2).length, last(2)[1] === two[0]];
+        const isCached = room.get().query.pop() === room.get().query.pop();
+        await room.do.prepend({ row: { id: "c" } });
+        return [...found, isCached, last(9).length];""",
+    ) == [1, True, 2, True, True, 3]
 
 
 def test_no_value_changes_on_its_way_across(window: Window) -> None:
@@ -115,6 +161,7 @@ def test_no_value_changes_on_its_way_across(window: Window) -> None:
         error = run(window, f"return room.do.{call}.catch(String)")
         assert error.startswith("TypeError")
         assert message in error
+    run(window, "room.do.sit({})")
     expect(window.by_id("message")).to_contain_text("no @command sit")
     assert not run(window, "return 'toString' in room.get().state.numbers")
     assert run(

@@ -69,8 +69,9 @@ def test_two_people_race_for_a_seat_reload_offline_and_get_an_update(
             for window in ann, bob:
                 expect(window.by_id("saving")).to_contain_text("Saved on a server.")
             server.kill()
-            take(ann, "A")
-            take(bob, "A")
+            for window in ann, bob:
+                take(window, "A")
+                window.by_id("cancel-person").click()
             keeper.start()
             for window in ann, bob:
                 expect(seat(window, "A")).not_to_contain_text("Waiting…")
@@ -154,6 +155,7 @@ def test_the_view_reloads_without_restarting_the_member(
             window = Window(context, line.split()[-1].removesuffix("/seats/"), "seats")
             window.open()
             seat(window, "A").get_by_role("button").click()
+            window.by_id("cancel-person").click()
             window.page.evaluate("window.isSamePage = true")
             edit(project / "view/App.tsx", '"Yours"', '"Mine"')
             expect(seat(window, "A")).to_contain_text("Mine")

@@ -112,6 +112,7 @@ def test_a_pyscript_page_shares_a_poll(
     with serve_folder(folder, {"/": html.encode()}) as port:
         ann = open_page(f"http://a.localhost:{port}/")
         ann.get_by_role("button", name="Pizza: 0").click()
+        ann.get_by_test_id("cancel-person").click()
         ann.get_by_role("button", name="Invite").click()
         link = ann.get_by_test_id("invite-link").input_value()
         expect(ann.get_by_test_id("code")).to_have_attribute("src", re.compile("svg"))
@@ -119,6 +120,7 @@ def test_a_pyscript_page_shares_a_poll(
 
         ben = open_page(elsewhere(link, "b").replace("#", "%23"))  # as a messenger damages it
         ben.get_by_role("button", name="Pizza: 1").click()
+        ben.get_by_test_id("cancel-person").click()
         assert ben.url == elsewhere(link, "b")
         ann.get_by_role("button", name="Pizza: 2").click()
         expect(ann.get_by_test_id("message")).to_contain_text("You have voted for this already.")
@@ -129,6 +131,7 @@ def test_a_pyscript_page_shares_a_poll(
         assert ann.url == f"http://a.localhost:{port}/"
         expect(ann.locator("button.mine")).to_have_text("Pizza: 2")
         ann.get_by_role("button", name="Salad").click()
+        ann.get_by_test_id("cancel-person").click()
         expect(ben.locator("#poll button")).to_have_text(["Pizza: 1", "Curry: 0", "Salad: 1"])
 
         # The styles of the page and of the bar do not meet.

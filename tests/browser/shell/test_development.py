@@ -240,13 +240,14 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
     add(first, "milk")
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
     save(shopping, "shopping")
+    not_now = last.get_by_test_id("cancel-person")
     end = time.monotonic() + TIMEOUT / 1000
     button = last.get_by_role("button", name="Got it")
     expect(button).to_be_visible()
     row = first.get_by_role("listitem").filter(has_text="milk")
     while not row.filter(has_text="has it").count():  # It is refused until all have the new code.
         with suppress(TimedOut):
-            button.click(timeout=1000)
+            (not_now if not_now.is_visible() else button).click(timeout=1000)
         page.wait_for_timeout(500)
         assert time.monotonic() < end, last.locator("body").inner_text()
 
@@ -254,6 +255,7 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
     first.get_by_role("button", name="Start with empty data").click()
     for one in (first, last):
         one.get_by_role("button", name="Sit down").click()
+        one.get_by_test_id("cancel-person").click()
     expect(first.get_by_text("Points: 0")).to_have_count(2)
     first.get_by_role("button", name="Deal").click()
     for one in (first, last):

@@ -13,14 +13,14 @@ from typing import Any, Literal, NamedTuple
 import pytest
 from msgspec import UNSET, Struct, UnsetType
 
-from wraft.core import NEW_ID, Context, command
+from wraft.core import NEW_ID, Context, Refused, command, query
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.project import read_app
 from wraft.web._tools.builder.typescript import declarations
 from wraft.web._tools.builder.views import view_files
 from wraft.web._tools.cli import create_app
 from wraft.web._tools.template.state import Items
-from wraft.web._view.javascript import encode, make_command
+from wraft.web._view.javascript import answer_query, encode, make_command
 
 
 class Suit(Enum):
@@ -44,6 +44,14 @@ class Card(Struct, tag=True, rename="camel", omit_defaults=True):
     rank: Literal[1, 2] = 1
 
 
+class NoCards(Refused):
+    suit: Suit = Suit.CLUBS
+
+    def __init__(self, seat: int, message: str) -> None:
+        super().__init__(message)
+        self.seat = seat
+
+
 class Table(Struct):
     cards: dict[int, list[Card | None]] = {}
     places: set[Point] = set()
@@ -56,6 +64,12 @@ class Table(Struct):
 
     @command
     def skip(self, context: Context) -> None: ...
+
+    @query
+    def count(self, seat: int) -> int:
+        if not self.cards[seat]:
+            raise NoCards(seat, "None left.")
+        return len(self.cards[seat])
 
     @command(timer_only=True)
     def expire(self, context: Context) -> None: ...
@@ -71,8 +85,25 @@ def test_the_types_describe_what_the_view_receives() -> None:
         "readonly born: string;\n  readonly friends: readonly Person_[];",
         "/** Play a card. */\n  play(args: { card: Card; type?: string; id?: string }): ",
         "Promise<Point>;\n  skip(): Promise<null>;\n}",
+        "Queries {\n  count(args: { seat: number }): number;\n}",
+        'NoCards: { readonly seat: number; readonly suit: "hearts" | "clubs"; };',
     ):
         assert expected in text
+
+
+def test_a_query_answers_with_a_value_a_refusal_or_an_error() -> None:
+    def answer(seat: object) -> Any:
+        return json.loads(answer_query(Table({1: [None], 2: []}), "count", {"seat": seat}))[0]
+
+    assert answer(1) == {"value": 1}
+    assert answer(2)["error"] == {
+        "name": "Refused",
+        "message": "None left.",
+        "type": "NoCards",
+        "details": {"seat": 2, "suit": "clubs"},
+    }
+    assert answer(3)["error"]["message"] == "query.count raised KeyError(3)"
+    assert answer("1")["error"]["name"] == "TypeError"
 
 
 class Grid(Items):

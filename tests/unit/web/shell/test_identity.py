@@ -7,10 +7,11 @@ from pathlib import Path
 from urllib.parse import quote
 
 import pytest
+from msgspec import Struct
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
-from tests.unit.web.shell.browser import Add, Browser, Devices
-from wraft.core import Refused
+from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
+from wraft.core import Context, Refused, command
 from wraft.core.memory import MemoryNetwork
 from wraft.transport.common import Durability, new_key
 from wraft.transport.common.unstable import parse_invitation
@@ -90,6 +91,41 @@ async def ben(devices: Devices, ann: Browser) -> Browser:
     ben.page.submit(name="Ben")
     await ann.until(lambda: listed(ann) == ["Ann", "Ben"])
     return ben
+
+
+class Petition(Struct):
+    total: int = 0
+
+    @command
+    def sign(self, context: Context) -> str:
+        self.total += 1
+        return context.sender
+
+    @command
+    def count(self, context: Context) -> int:
+        return self.total
+
+
+@pytest.mark.parametrize("answers", [True, False])
+async def test_a_command_that_uses_its_sender_asks_who_that_is(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, *, answers: bool
+) -> None:
+    monkeypatch.setattr(CounterApp, "make_state", lambda _: Petition())
+    laptop, phone = await devices.add(bootstrap=True), await devices.add()
+    await laptop.app.member.do.count()
+    assert not laptop.page.is_shown("own-name")
+    person = await laptop.app.member.do.sign()  # Nobody is listed, so it need not wait.
+    await laptop.until(lambda: laptop.page.is_shown("own-name"))
+    laptop.page.submit(name="Ann")
+    await phone.until(lambda: listed(phone) == ["Ann"])
+
+    signed, counted = phone.app.member.do.sign(), phone.app.member.do.count()
+    await phone.shows("known-person", "Ann")
+    await (pick(phone, "Ann") if answers else phone.click("cancel-person"))
+    assert (await signed == person) is answers
+    assert await counted == 2
+    await phone.app.member.do.sign()
+    assert not phone.page.is_shown("own-name")
 
 
 async def test_a_second_device_sends_as_the_person_whose_name_it_picks(

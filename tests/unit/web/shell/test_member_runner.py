@@ -75,6 +75,14 @@ async def test_a_refusal_is_a_note_until_the_next_change(
     assert window.messages == []
 
 
+async def test_a_quiet_proposal_leaves_only_its_refusal_to_the_app(window: Browser) -> None:
+    with pytest.raises(Refused):
+        await window.app.member.propose_quietly(Add(99))
+    assert not window.messages
+    window.app.member.propose_quietly(Add(13))
+    await window.until(lambda: "could not make this change" in "".join(window.messages))
+
+
 async def test_an_error_of_a_handler_is_shown(window: Browser) -> None:
     window.app.member.report(ValueError("no such card"))
     assert "no such card. Nothing is lost." in window.messages[0]

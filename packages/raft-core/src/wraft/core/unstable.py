@@ -6,6 +6,7 @@ from wraft.core._callbacks import call_each, resolve
 from wraft.core._checks import (
     check_flag,
     check_methods,
+    check_no_token,
     check_node_id,
     check_number,
     check_type,
@@ -17,7 +18,14 @@ from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._driver.proposals import Proposals
-from wraft.core._state_machine.commands import Guess, NotOptimistic, QueryOf, commands_of
+from wraft.core._state_machine.commands import (
+    Guess,
+    Method,
+    NotOptimistic,
+    QueryOf,
+    commands_of,
+    queries_of,
+)
 from wraft.core._state_machine.failures import command_failure, encode_failure
 from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core._state_machine.stored import (
@@ -97,6 +105,7 @@ if TYPE_CHECKING:
         serializer_of,
         types_of_apply,
     )
+    from wraft.core._state_machine.isolation import isolated
     from wraft.core._state_machine.releases import (
         RELEASE_NAME,
         RELEASES,
@@ -145,6 +154,7 @@ else:
             "serializer_of",
             "types_of_apply",
         ],
+        "_state_machine.isolation": ["isolated"],
         "_state_machine.releases": [
             "RELEASES",
             "RELEASE_NAME",

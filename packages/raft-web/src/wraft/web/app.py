@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from wraft.core import Call, Config, RaftError, StateChecks, Status
     from wraft.core.events import Event
     from wraft.core.interfaces import HasApplyState
+    from wraft.core.unstable import Level
     from wraft.web.internals import Internals
 
 T_co = TypeVar("T_co", covariant=True)
@@ -46,6 +47,19 @@ class Person(NamedTuple):
     colour: str  # a CSS colour on which white text is readable
     activity: str  # the last value that their window passed to `Room.set_activity`; initially ""
     has_name: bool = False  # whether they chose `name`; if not, it is generated ("Quiet Otter")
+
+
+class Saving(NamedTuple):
+    """What the status bar says about the data, and how serious it is."""
+
+    level: Level  # a string: "safe", "fragile" or "halted"
+    message: str  # "Saved on a server."
+    advice: str = ""  # "You can close this page."
+
+    @property
+    def text(self) -> str:
+        """The message, followed by the advice."""
+        return f"{self.message} {self.advice}".strip()
 
 
 class Change(Protocol):
@@ -110,6 +124,9 @@ class Room(Protocol[T_co]):
         stays pending, even while the page is closed or the storage is full. It is applied exactly
         once, after this window's earlier commands.
 
+        The first `@command` that uses `context.sender` asks a user without a name who they are. If
+        they could be one of the people who have a name, it is queued only after their answer.
+
         Awaiting the result may raise `wraft.core.Refused` or another `wraft.core.RaftError`, which
         the shell also shows to the user (but see `App.keeps_refused`). If the command cannot be
         queued, for example because it is too large, the call itself raises.
@@ -132,8 +149,11 @@ class Room(Protocol[T_co]):
     def link(self, route: str) -> str:
         """The `href` of `route` in this cluster: "#<key>/active"."""
 
-    def navigate(self, route: str) -> None:
-        """Go to `route` and add a history entry, as if the user had clicked its `link`."""
+    def navigate(self, route: str, *, replace: bool = False) -> None:
+        """Go to `route` and add a history entry, as if the user had clicked its `link`.
+
+        :param replace: replace the current entry instead, so that Back skips a redirect
+        """
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         """Set the title shown in the browser tab, in invitations and in the list of stored data.
@@ -182,6 +202,16 @@ class Room(Protocol[T_co]):
 
     def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
         """Ask before a destructive action, and return whether the user chose the red `yes`."""
+
+    @property
+    def saving(self) -> Saving:
+        """What the status bar says, for an app that replaces it. See `App.bar`."""
+
+    def invite(self) -> None:
+        """Open the dialog with the invite link, like the bar's "Invite" button."""
+
+    def open_menu(self) -> None:
+        """Open the bar's menu, which offers files, earlier versions and recovery."""
 
     def send_message(self, data: bytes, to: str | None = None) -> None:
         """Send data to everyone else or to one person, at most once. See `Node.send_message`."""
@@ -235,6 +265,12 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         See `wraft.core.Node.submit_read`.
         """
 
+    def propose_quietly(self, command: Any) -> Awaitable[Any]:
+        """Like `propose`, but the caller shows a refusal, unless the page was reloaded since."""
+
+    def show_refusal(self, message: str) -> None:
+        """Tell the user why a command was refused."""
+
     def cancel_refresh(self) -> None:
         """Cancel the scheduled call of `Page.refresh`, because the page is already redrawing."""
 
@@ -284,12 +320,14 @@ class PageOptions(NamedTuple):
         banner disappears.
     :param viewable: offer a view-only link. The page must then need only a `Room`.
     :param keeps_refused: see `wraft.web.App`
+    :param bar: see `wraft.web.App`
     :param checks: see `wraft.core.Environment`. `wraft web dev` sets it.
     """
 
     missing_items: MissingItems | None = None
     viewable: bool = False
     keeps_refused: bool = False
+    bar: bool = True
     checks: StateChecks | None = None
 
 

@@ -30,6 +30,7 @@ from wraft.core import RaftError, Refused
 from wraft.core.unstable import Contents, Guess
 from wraft.testing import Replica
 from wraft.web._shell.page.urls import format_fragment
+from wraft.web._shell.ui.saving import CONNECTING
 from wraft.web._view.optimistic import OptimisticState, copy_contents
 from wraft.web._view.rendering import App, InvalidField, call_handler
 from wraft.web.app import Commands, L, Person
@@ -398,6 +399,7 @@ class _Room:
     """A `wraft.web.Room`, which documents the methods."""
 
     can_write = True
+    saving = CONNECTING  # The builder draws the view that is shown until Python runs with this.
     offline_copy: Contents | None = None
     changes: tuple[_Change, ...] = ()
 
@@ -467,7 +469,7 @@ class _Room:
     def link(self, route: str) -> str:
         return format_fragment("key", route)
 
-    def navigate(self, route: str) -> None:
+    def navigate(self, route: str, *, replace: bool = False) -> None:  # noqa: ARG002  (of `Room`)
         self.route = quote(self.link(route).removeprefix(_LINK), _UNESCAPED)
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
@@ -488,6 +490,12 @@ class _Room:
     async def confirm(self, question: str, yes: str = "OK") -> bool:  # noqa: ARG002  (of `Room`)
         self._window.questions.append(question)
         return self._window.agrees
+
+    def invite(self) -> None:
+        """Do nothing, because a `Visit` has no invite link."""
+
+    def open_menu(self) -> None:
+        """Do nothing, because a `Visit` has no menu."""
 
     def send_message(self, data: bytes, to: str | None = None) -> None:
         for room in self._others():

@@ -40,16 +40,55 @@ function share(old, fresh) {
   return isInOrder ? object : new Proxy(object, { ownKeys: () => keys });
 }
 
+const toError = (properties) => Object.assign(new Error(properties.message), properties);
+const isRefusal = (error) => error instanceof Error && error.name === "Refused";
+
+const MAX_CACHED_QUERIES = 1000;
+
+// Plain JSON would reject a bigint, and confuse NaN with null, and any two sets.
+function keyPart(_, value) {
+  if (!isObject(value)) return `${typeof value} ${value}`;
+  return Symbol.iterator in value ? [...value] : value;
+}
+
+// Returns a function to call when the state has changed. It returns a new `snapshot.query`, so
+// that whatever a view has memoized on the old one is computed again.
+function cachedQueries(python) {
+  const names = decode(python.queries());
+  const cache = new Map(); // the least recently used first
+  let version = 0;
+
+  function run(name, args = {}) {
+    const key = name + JSON.stringify(args, keyPart);
+    let entry = cache.get(key);
+    if (entry?.version !== version) {
+      entry = { version, outcome: decode(python.query(name, [args]), entry?.outcome) };
+    }
+    cache.delete(key);
+    cache.set(key, entry);
+    if (cache.size > MAX_CACHED_QUERIES) cache.delete(cache.keys().next().value);
+    if (entry.outcome.error) throw toError(entry.outcome.error);
+    return entry.outcome.value;
+  }
+
+  return () => {
+    version++;
+    return Object.freeze(Object.fromEntries(names.map((one) => [one, (args) => run(one, args)])));
+  };
+}
+
 // Mounts the module's default export, and returns the function that publishes a new snapshot.
 export function mountModule(module, element, python) {
   const listeners = new Set();
   const shown = new WeakSet(); // errors that the shell has shown to the user
-  let data, state, stateText, me, snapshot, isBatching;
+  const renewQueries = cachedQueries(python);
+  let data, state, query, me, snapshot, isBatching;
 
   function report(error) {
     if (!error || shown.has(error)) return;
     if (isObject(error)) shown.add(error);
-    python.report(String(error.message ?? error).trim().split("\n").pop());
+    if (isRefusal(error)) call("show_refusal", error.message);
+    else python.report(String(error.message ?? error).trim().split("\n").pop());
   }
 
   function attempt(action) {
@@ -61,35 +100,29 @@ export function mountModule(module, element, python) {
     }
   }
 
-  function shownError(name, message) {
-    const error = Object.assign(new Error(message), { name });
-    shown.add(error);
-    return error;
-  }
-
-  function promise(start) {
-    let settle;
-    const result = new Promise((resolve, reject) => {
-      settle = (value, ...error) => (value ? resolve(decode(value)) : reject(shownError(...error)));
+  const promise = (start) =>
+    new Promise((resolve, reject) => {
+      start((text) => {
+        snapshot = undefined; // Code that awaits a command sees its effect.
+        const outcome = decode(text);
+        if (!outcome.error) return resolve(outcome.value);
+        const error = toError(outcome.error);
+        if (outcome.isShown) shown.add(error);
+        reject(error);
+      });
     });
-    result.catch(() => {}); // Awaiting it is optional, because the shell shows a refusal.
-    start((...outcome) => {
-      snapshot = undefined; // Code that awaits a command sees its effect.
-      settle(...outcome);
-    });
-    return result;
-  }
 
   const call = (name, ...args) => decode(python.call(name, args));
 
   function get() {
     if (snapshot) return snapshot;
     data = decode(python.snapshot(), data);
-    const text = python.state(); // Saving a change usually leaves it as it was shown.
-    if (text !== stateText) [state, stateText] = [decode(text, state), text];
+    const text = python.changed_state();
+    if (text) [state, query] = [decode(text, state), renewQueries()];
     snapshot = {
       ...data,
       state,
+      query,
       nameOf: (person, fallback = "") => call("name_of", person, fallback),
       secondsUntil: (when) => call("seconds_until", when),
     };
@@ -141,18 +174,28 @@ export function mountModule(module, element, python) {
       return () => void listeners.delete(own);
     },
     do: new Proxy({}, { get: command }),
+    isRefusal,
     discard: (change) => python.discard(change.id),
     link: (route) => call("link", route),
-    navigate: (route) => void call("navigate", route),
+    navigate: (route, { replace = false } = {}) => {
+      python.navigate(route, replace);
+      snapshot = undefined; // A router may read the route immediately.
+    },
     setTitle: (title) => void call("set_title", title),
     setActivity: (activity) => void call("set_activity", activity),
+    invite: () => void call("invite"),
+    openMenu: () => void call("open_menu"),
     askName: () => promise((settle) => python.call("ask_name", [], settle)),
     confirm: (question, yes = "OK") =>
       promise((settle) => python.call("confirm", [question, yes], settle)),
   });
 
   addEventListener("error", ({ error }) => report(error));
-  addEventListener("unhandledrejection", ({ reason }) => report(reason));
+  addEventListener("unhandledrejection", (event) => {
+    // Awaiting a command is optional, so these are not errors of the view.
+    if (isRefusal(event.reason) || shown.has(event.reason)) event.preventDefault();
+    report(event.reason);
+  });
   element.replaceChildren(); // the nodes of last_view.js
   attempt(() => {
     if (module instanceof Error) throw module;

@@ -4,22 +4,27 @@ from __future__ import annotations
 
 import asyncio
 import importlib
+import logging
 import re
 from collections.abc import Awaitable, Callable, Iterator
+from contextlib import suppress
 from itertools import count
 from math import isfinite
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from wraft.core import RaftError
-from wraft.core.unstable import CommandDecoder, commands_of
+from wraft.core import QueryFailed, RaftError, Refused
+from wraft.core.unstable import CommandDecoder, Method, commands_of, copy_of, isolated, queries_of
+from wraft.web._view.introspection import attributes_of
 
 if TYPE_CHECKING:
     from wraft.web.app import Change, FullRoom, JsElement, Person
 
 _LONG_INTEGER: Final = re.compile(rb"[:,\[]-?\d{16}")
 _NOT_FINITE: Final = re.compile(rb"\xcb[\x7f\xff][\xf0-\xff]")  # in MessagePack; JSON has `null`
+
+_log = logging.getLogger("wraft.web")
 
 
 class JavaScriptError(Exception):
@@ -56,8 +61,40 @@ def make_command(state: type, name: str, arguments: object) -> object:
     """
     if (method := commands_of(state).get(name)) is None:
         raise TypeError(f"{state.__name__} has no @command {name}")
+    return _make_call(method, f"room.do.{name}", arguments)
+
+
+def answer_query(state: object, name: str, arguments: object) -> str:
+    """Run a query, and `encode` its `value` or its `error`."""
+    kind = type(state)
+    try:
+        call = _make_call(queries_of(kind)[name], f"query.{name}", arguments)
+    except TypeError as error:
+        return encode({"error": describe_error(error)})
+    try:
+        return encode({"value": isolated(kind, call)(state)})
+    except Refused as error:
+        return encode({"error": describe_error(error)})
+    except Exception as error:  # noqa: BLE001  (the view gets it)
+        _log.exception("The query %s has failed", name)
+        return encode({"error": describe_error(QueryFailed(f"query.{name} raised {error!r}"))})
+
+
+def describe_error(error: Exception) -> dict[str, object]:
+    """Return the properties of its JavaScript counterpart. See `Refusal` in `room.d.ts`."""
+    kind = type(error).__name__
+    if not isinstance(error, Refused):
+        return {"name": kind, "message": str(error)}
+    details = {}
+    for name in attributes_of(type(error)):
+        with suppress(AttributeError, TypeError):  # It was too large to send, or is not JSON.
+            details[name] = msgspec.to_builtins(getattr(error, name), str_keys=True)
+    return {"name": "Refused", "message": str(error), "type": kind, "details": details}
+
+
+def _make_call(method: Method[..., Any], title: str, arguments: object) -> Any:
     if not isinstance(arguments, dict):
-        raise TypeError(f"room.do.{name} takes one object, with a property for each argument")
+        raise TypeError(f"{title} takes one object, with a property for each argument")
     converted = dict(arguments)
     for key in arguments.keys() & (kinds := method.parameter_types):
         try:
@@ -65,7 +102,7 @@ def make_command(state: type, name: str, arguments: object) -> object:
             if isinstance(arguments[key], dict | list):  # `convert` drops unknown fields.
                 CommandDecoder(kinds[key]).check(arguments[key])
         except msgspec.ValidationError as error:
-            raise TypeError(f"room.do.{name}, {key}: {str(error).partition('. ')[0]}") from None
+            raise TypeError(f"{title}, {key}: {str(error).partition('. ')[0]}") from None
     return method(**converted)
 
 
@@ -76,6 +113,10 @@ class ModuleRoot:
         self._room = room
         self._numbers = count(1)
         self._changes: dict[Change, int] = {}
+        self._queries = [*queries_of(type(room.state))]
+        self._state_text = ""
+        self._queried: object = None
+        """A copy of the snapshot's state: the room's may be ahead, and must not be modified."""
         ffi = importlib.import_module("pyodide.ffi")  # Only a browser has these modules.
         self._null = ffi.jsnull
         mount = importlib.import_module("wraft_view").mountModule
@@ -94,11 +135,27 @@ class ModuleRoot:
             }
             for change, number in self._changes.items()
         ]
-        facts = {"route": room.route, "canWrite": room.can_write}
+        facts = {"route": room.route, "canWrite": room.can_write, "saving": room.saving._asdict()}
         return encode({"changes": changes, "people": [*map(_person, room.people)], **facts})
 
-    def state(self) -> str:
-        return encode(self._room.optimistic_state)
+    def changed_state(self) -> str | None:
+        """Return the state, unless it is the same as last time, as is usual after saving."""
+        state = self._room.optimistic_state
+        if (text := encode(state)) == self._state_text:
+            return None
+        self._state_text = text
+        if self._queries:
+            self._queried = copy_of(state)
+        return text
+
+    def queries(self) -> str:
+        return encode(self._queries)
+
+    def query(self, name: str, given: Any) -> str:
+        return answer_query(self._queried, name, *self._plain(given.to_py()))
+
+    def navigate(self, route: str, replace: object) -> None:
+        self._room.navigate(route, replace=bool(replace))
 
     def is_owner(self) -> bool:
         return self._room.is_owner
@@ -107,16 +164,16 @@ class ModuleRoot:
         return encode(_person(self._room.me))
 
     def propose(self, name: str, given: Any, settle: Callable[..., None]) -> bool:
-        """Propose a command, and return whether it was queued. The user is shown any failure."""
+        """Propose a command, and return whether it was queued."""
         try:
-            try:
-                command = make_command(type(self._room.state), name, *self._plain(given.to_py()))
-            except TypeError as error:
-                self.report(str(error))
-                raise
-            self._await(self._room.propose(command), settle)
+            command = make_command(type(self._room.state), name, *self._plain(given.to_py()))
+        except TypeError as error:
+            settle(_failure(error, is_shown=False))
+            return False
+        try:
+            self._await(self._room.propose_quietly(command), settle)
         except (RaftError, TypeError) as error:
-            settle(None, type(error).__name__, str(error))
+            settle(_failure(error, is_shown=True))
             return False
         return True
 
@@ -140,11 +197,13 @@ class ModuleRoot:
         def on_done(future: asyncio.Future[object]) -> None:
             self._room.refresh()
             try:
-                result = encode(future.result())
+                outcome = encode({"value": future.result()})
+            except Refused as error:
+                is_kept = any(change.error is error for change in self._room.changes)
+                outcome = _failure(error, is_shown=is_kept)
             except (RaftError, TypeError) as error:
-                settle(None, type(error).__name__, str(error))
-            else:
-                settle(result)
+                outcome = _failure(error, is_shown=True)
+            settle(outcome)
 
         asyncio.ensure_future(work).add_done_callback(on_done)
 
@@ -157,6 +216,10 @@ class ModuleRoot:
         if isinstance(value, int) and not isinstance(value, bool):
             return int(value)  # A `bigint` arrives as a subclass.
         return None if value is self._null else value
+
+
+def _failure(error: Exception, *, is_shown: bool) -> str:
+    return encode({"error": describe_error(error), "isShown": is_shown})
 
 
 def _person(person: Person) -> dict[str, object]:

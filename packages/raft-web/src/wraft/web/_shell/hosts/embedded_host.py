@@ -18,6 +18,7 @@ from js import Array, CSSStyleSheet, Worker, console, location, window
 from pyodide.code import run_js
 
 from wraft.core import Stopped
+from wraft.core.unstable import Level
 from wraft.transport.common.unstable import LINK_QUERY, parse_invitation
 from wraft.web._shell.hosts.tab import Ending, Tab, last_used
 from wraft.web._shell.page.urls import introducer_urls, own_link, parse_fragment, repair_link
@@ -25,8 +26,9 @@ from wraft.web._shell.runtime.pyodide_event_loop import FastWebLoop, allow_late_
 from wraft.web._shell.storage.cluster_store import delete_cluster
 from wraft.web._shell.ui.document import Document, Region
 from wraft.web._shell.ui.errors import error_screen, moved_screen
+from wraft.web._shell.ui.saving import CONNECTING
 from wraft.web._view.rendering import App
-from wraft.web.app import CannotJoin, PageOptions
+from wraft.web.app import CannotJoin, PageOptions, Saving
 
 if TYPE_CHECKING:
     from wraft.web._shell.page.settings import Settings
@@ -64,7 +66,7 @@ class EmbeddedHost:
         self._receivers: list[Callable[[str, bytes], None]] = []
         self._closing = False
         self.key = ""
-        self.saving = ""
+        self.saving = CONNECTING
         self.error = ""
 
     def __getattr__(self, name: str) -> Any:
@@ -90,7 +92,8 @@ class EmbeddedHost:
                 key = last.key if last and last.used else None  # There is no overview to ask in.
                 create = key is None
             self.key = key or self._settings.new_key()
-            page: Any = _EmbeddedPage(self._make_state, self._mount, self._refresh)
+            options = PageOptions(bar=self._has_bar)
+            page: Any = _EmbeddedPage(self._make_state, self._mount, self._refresh, options)
             run = partial(self._tab.run, page, entered=lambda: None)
             self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
             try:
@@ -142,7 +145,7 @@ class EmbeddedHost:
         return self.key, link.route if link.key == self.key else "/"
 
     def _end(self, why: str) -> None:
-        self.saving, self.error = "", why
+        self.saving, self.error = Saving(Level.HALTED, why), why
         self._document.clear("bar")
         if not self._closing:
             self._messages.show(why)
@@ -197,10 +200,10 @@ class EmbeddedHost:
     def cancel_refresh(self) -> None:
         """Do nothing: if one view draws itself, the other observers still need the refresh."""
 
-    def navigate(self, route: str) -> None:
+    def navigate(self, route: str, *, replace: bool = False) -> None:
         if self._settings.link:
             raise ValueError("With join(..., link=...) the page has its own routes: use its router")
-        self._room.navigate(route)
+        self._room.navigate(route, replace=replace)
 
     async def ask_name(self) -> bool:
         """See `wraft.web.Room`. Without the bar, only the dialogs are put into the page."""
@@ -211,6 +214,14 @@ class EmbeddedHost:
         """See `wraft.web.Room`, and `ask_name`."""
         await self._document.attach(bar=self._has_bar)
         return await self._room.confirm(question, yes)
+
+    def invite(self) -> None:
+        self._document.spawn(self._document.attach(bar=self._has_bar))
+        self._room.invite()
+
+    def open_menu(self) -> None:
+        self._document.spawn(self._document.attach(bar=self._has_bar))
+        self._room.open_menu()
 
     async def keep(self) -> None:
         presenter = self._tab.presenter
@@ -237,7 +248,7 @@ class EmbeddedHost:
         before = self.saving, self.error
         if self._tab.presenter is not None:
             screen = self._tab.presenter.screen()
-            self.saving, self.error = "" if screen.opening else screen.saving.text, screen.error
+            self.saving, self.error = CONNECTING if screen.opening else screen.saving, screen.error
         return before != (self.saving, self.error)
 
     def _poll(self) -> None:
@@ -279,7 +290,7 @@ class _EmbeddedPage(NamedTuple):
     make_state: Callable[[], Any]
     mount: Callable[[FullRoom[Any], JsElement], None]
     refresh: Callable[[], None]
-    options: PageOptions = PageOptions()
+    options: PageOptions
 
 
 class _EmbeddedDocument(Document):
@@ -290,6 +301,10 @@ class _EmbeddedDocument(Document):
 
     _host: Any = None
     _listening: Any = None
+
+    @property
+    def shows_dialogs(self) -> bool:
+        return self._host is not None
 
     async def attach(self, *, bar: bool) -> None:
         """Put the regions at the end of the page.

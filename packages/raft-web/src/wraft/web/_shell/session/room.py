@@ -9,12 +9,14 @@ from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from wraft.core import CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
+from wraft.core import Call, CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
 from wraft.core.unstable import Guess
 from wraft.web._shell.model.presence import MARK, Presence
 from wraft.web._shell.page.urls import format_fragment, parse_fragment
 from wraft.web._shell.ui.errors import failed_write, obsolete_change
 from wraft.web._shell.ui.people import PeopleBar
+from wraft.web._shell.ui.saving import CONNECTING
+from wraft.web._view.introspection import uses_sender
 from wraft.web._view.optimistic import OptimisticState, copy_contents
 from wraft.web.app import Commands, L
 
@@ -56,9 +58,12 @@ class BaseRoom:
     def link(self, route: str) -> str:
         return format_fragment(self._key, route)
 
-    def navigate(self, route: str) -> None:
+    def navigate(self, route: str, *, replace: bool = False) -> None:
         location = self._document.window.location
-        location.hash = self.link(route)
+        if replace:
+            location.replace(str(location.href).partition("#")[0] + self.link(route))
+        else:
+            location.hash = self.link(route)
         self.route = parse_fragment(str(location.hash)).route  # "hashchange" comes only later
 
     def local(self, kind: Callable[[], L]) -> L:
@@ -94,6 +99,11 @@ class MemberRoom(BaseRoom):
 
     can_write = True
 
+    # The `Presenter` sets these three.
+    saving = CONNECTING
+    invite: Callable[[], None]
+    open_menu: Callable[[], None]
+
     borrowed: Contents | None = None
     """The state of another device, while this one has none of its own. See `borrow`."""
 
@@ -115,9 +125,14 @@ class MemberRoom(BaseRoom):
         self._optimistic = OptimisticState()
         self._borrowed_copy: Any = None
         self._is_used = False
+        self._has_asked_name = False
+        self._held: list[tuple[Any, Callable[[Any], None]]] | None = None
+        """The commands and their callbacks, while the user is being asked who their sender is."""
+        self.propose_quietly = partial(self.propose, is_quiet=True)
         self._refusal: str | None = None
         """The message about the last refused change, or ""; None before the first change."""
-        self.do: Any = Commands(type(node.state), self.propose)
+        self._state_type: type = type(node.state)
+        self.do: Any = Commands(self._state_type, self.propose)
         self.internals = internals
         self.ownership = identity.ownership
         self.app_uses_owners = False
@@ -190,7 +205,7 @@ class MemberRoom(BaseRoom):
         else:
             self._on_end(change.error)
 
-    def propose(self, command: Any) -> asyncio.Future[Any]:
+    def propose(self, command: Any, *, is_quiet: bool = False) -> asyncio.Future[Any]:
         """Replicate `command`. The call starts it.
 
         :raises RaftError, TypeError: it was not queued, and the user has been told
@@ -199,7 +214,7 @@ class MemberRoom(BaseRoom):
         future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
 
         def done(outcome: Any) -> None:
-            self._on_end(outcome)
+            self._on_end(outcome, is_quiet=is_quiet)
             if isinstance(outcome, RaftError):
                 if not future.done():
                     future.set_exception(outcome)
@@ -207,22 +222,53 @@ class MemberRoom(BaseRoom):
             elif not future.done():
                 future.set_result(outcome)
 
+        self._identify_sender(command)
+        if self._held is not None:
+            self._held.append((command, done))
+            return future
         try:
-            sender = self.presence.people.me.id
-            self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
+            self._enqueue(command, done)
         except (RaftError, TypeError) as error:  # User input, such as a lone surrogate, can do it.
-            self._on_failure(error if isinstance(error, RaftError) else CommandFailed(str(error)))
+            self._on_failure(_as_failure(error))
             raise  # This ends the handler before it clears or closes the field with the text.
-        self.pending.watch()
-        self.refresh()
         return future
 
-    def _on_end(self, outcome: Any) -> None:
+    def _enqueue(self, command: Any, done: Callable[[Any], None]) -> None:
+        sender = self.presence.people.me.id
+        self._node.enqueue(command, done, sender=sender, is_owner=self.ownership.is_owner)
+        self.pending.watch()
+        self.refresh()
+
+    def _identify_sender(self, command: object) -> None:
+        """Ask for a name if the sender matters, because no other device can be them without one."""
+        if self._has_asked_name or self.presence.people.me.has_name:
+            return
+        if not (
+            isinstance(command, Call) and uses_sender(self._state_type, type(command).__name__)
+        ):
+            return
+        if self._document.shows_dialogs and self._document.was_touched():
+            self._has_asked_name = True
+            if self.presence.identity.candidates():  # Otherwise the answer cannot change the id.
+                self._held = []
+            self._document.spawn(self._ask_and_enqueue())
+
+    async def _ask_and_enqueue(self) -> None:
+        await self.ask_name()
+        held, self._held = self._held or [], None
+        for command, done in held:
+            try:
+                self._enqueue(command, done)
+            except (RaftError, TypeError) as error:
+                done(_as_failure(error))
+
+    def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
         if isinstance(outcome, RaftError):
             for change in () if self._keeps_refused else self._node.queued:
                 if change.error is outcome:
                     self._node.discard(change)
-            self._on_failure(outcome)
+            if not (is_quiet and isinstance(outcome, Refused)):
+                self._on_failure(outcome)
 
     def _on_propose(self) -> None:
         if self._refusal is None:  # Now there is something to keep, so the browser may ask.
@@ -239,10 +285,13 @@ class MemberRoom(BaseRoom):
         if any(change.error is error for change in self.changes):  # The app shows it.
             return
         if isinstance(error, Refused):
-            self._refusal = str(error) or "This is not possible now."
-            self._document.messages.show(self._refusal, "note")
+            self.show_refusal(str(error))
         else:
             self._document.messages.show(failed_write(error))
+
+    def show_refusal(self, message: str) -> None:
+        self._refusal = message or "This is not possible now."
+        self._document.messages.show(self._refusal, "note")
 
     @property
     def me(self) -> Person:
@@ -285,6 +334,10 @@ class MemberRoom(BaseRoom):
                 callback(self.presence.people.person_at(sender), data)
 
         return self._node.observe_messages(take)
+
+
+def _as_failure(error: RaftError | TypeError) -> RaftError:
+    return error if isinstance(error, RaftError) else CommandFailed(str(error))
 
 
 class PendingChanges:

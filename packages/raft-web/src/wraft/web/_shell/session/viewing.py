@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from wraft.core import RaftError, Refused, Role, Status, Viewer
 from wraft.core.errors import MissingRelease, WrongApp
 from wraft.core.status import LogStatus
-from wraft.core.unstable import Contents, Timeline
+from wraft.core.unstable import Contents, Level, Timeline
 from wraft.storage.localstorage import Area
 from wraft.transport.keeper import SourceStatus, follow
 from wraft.web import html as h
@@ -24,7 +24,7 @@ from wraft.web._shell.storage.data_file import decode_file, encode_file
 from wraft.web._shell.ui.bar import opening_view
 from wraft.web._shell.ui.errors import ErrorScreen, outdated_notice
 from wraft.web._shell.ui.screen import STUCK_AFTER, Opening
-from wraft.web.app import Commands, Person
+from wraft.web.app import Commands, Person, Saving
 
 if TYPE_CHECKING:
     from wraft.transport.common import ViewKey
@@ -199,6 +199,7 @@ class ViewerRoom(BaseRoom):
     can_write = is_owner = False
     changes = people = ()
     me = _NOBODY
+    saving = Saving(Level.FRAGILE, "You can only look.")
     copy: Contents | None = None
     """The state of the last visit, until a keeper has sent the current one."""
 
@@ -206,6 +207,8 @@ class ViewerRoom(BaseRoom):
         super().__init__(document, str(key), route, time.time)
         self._viewer = viewer
         self._directory = Directory()
+        noun = document.settings.noun
+        self._refusal = f"You can only look at this {noun}. To change it, ask for an edit link."
         self.do: Any = Commands(type(viewer.state), self.propose)
 
     @property
@@ -233,22 +236,29 @@ class ViewerRoom(BaseRoom):
             log=LogStatus(last_index=index, last_term=term),
         )
 
-    def propose(self, _command: Any) -> asyncio.Future[Any]:
+    def propose(self, command: Any) -> asyncio.Future[Any]:
+        self.show_refusal(self._refusal)
+        return self.propose_quietly(command)
+
+    def propose_quietly(self, _command: Any) -> asyncio.Future[Any]:
         future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        future.set_exception(Refused(self._refuse()))
+        future.set_exception(Refused(self._refusal))
         future.exception()  # without this asyncio warns if the app never awaits it
         return future
 
     async def ask_name(self) -> bool:
-        self._refuse()
+        self.show_refusal(self._refusal)
         return False
 
-    def _refuse(self) -> str:
-        noun = self._document.settings.noun
-        message = f"You can only look at this {noun}. To change it, ask for an edit link."
+    def invite(self) -> None:
+        self._refuse()
+
+    def open_menu(self) -> None:
+        self._refuse()
+
+    def show_refusal(self, message: str) -> None:
         self._document.messages.dismiss(message)
         self._document.messages.show(message, "note")
-        return message
 
     def name_of(self, person: str, default: str = "") -> str:
         live = self._viewer.configuration.metadata_by_name

@@ -64,6 +64,7 @@ class Document:
         self.update: Update = "manual" if screens is None else "checking"
         self.app: Page | None = None
         """The app, while it is shown."""
+        self.has_app_failed = False
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
@@ -159,6 +160,8 @@ class Document:
         """See `wraft.web.app.FullRoom`. The member continues, because the others need its vote."""
         if not isinstance(error, RaftError):  # The user has already seen why a proposal failed.
             _log.error("The app's page has an error", exc_info=error)
+            self.has_app_failed = True
+            self.redraw()
             self.messages.show(
                 f"A part of this page has an error, and may be incomplete: {error_text(error)}. "
                 "Nothing is lost."
@@ -202,6 +205,11 @@ class Document:
     def is_offline(self) -> bool:
         """Whether the browser knows that it has no network."""
         return not self.window.navigator.onLine
+
+    @property
+    def shows_dialogs(self) -> bool:
+        """Whether the user would see a dialog that is opened now."""
+        return True
 
     def was_touched(self) -> bool:
         """Whether the user has clicked or typed in this page. True if the browser does not say."""

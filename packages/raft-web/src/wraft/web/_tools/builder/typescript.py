@@ -2,6 +2,7 @@
 
 import json
 import re
+from contextlib import suppress
 from importlib import resources
 from inspect import Parameter, getdoc, signature
 from typing import Any, Final
@@ -9,8 +10,10 @@ from typing import Any, Final
 import msgspec
 from msgspec import inspect
 
-from wraft.core.unstable import HasFields, commands_of, is_array
+from wraft.core import Refused
+from wraft.core.unstable import HasFields, Method, commands_of, is_array, queries_of
 from wraft.web._tools.builder import BuildError
+from wraft.web._view.introspection import attributes_of, refusals_of
 
 _SCALARS: Final = {
     "unknown": inspect.AnyType,
@@ -22,7 +25,10 @@ _SCALARS: Final = {
     | (inspect.DateTimeType | inspect.DateType | inspect.TimeType | inspect.TimeDeltaType),
 }
 _NOT_KEYS: Final = inspect.CollectionType | inspect.TupleType | inspect.BoolType | HasFields
-_TAKEN: Final = "Change Commands NonNullable Parameters Person Promise Required Room Snapshot State"
+_TAKEN: Final = """
+Change Commands Error NonNullable Parameters Person Promise Queries Refusal Refusals Required Room
+Snapshot State
+"""
 
 
 def declarations(state: type) -> str:
@@ -30,17 +36,12 @@ def declarations(state: type) -> str:
 
     :raises BuildError: the State has no commands, or a type that JSON cannot represent
     """
-    writer, commands = _Writer(), []
+    writer = _Writer()
     name = writer.describe(inspect.type_info(state))
-    for method in (one for one in commands_of(state).values() if not one.timer_only):
-        kinds, parameters = method.parameter_types, signature(method.function).parameters
-        optional = {one for one in kinds if parameters[one].default is not Parameter.empty}
-        fields = (f"{one}{'?' * (one in optional)}: {writer.of(kinds[one])}" for one in kinds)
-        arguments = f"args{'?' * (optional == kinds.keys())}: {{ {'; '.join(fields)} }}"
-        if summary := (getdoc(method.function) or "").partition("\n")[0]:
-            commands.append(f"  /** {summary.replace('*/', '* /')} */")
-        result = f"Promise<{writer.of(method.result_type)}>"
-        commands.append(f"  {json.dumps(method.name)}({arguments * bool(kinds)}): {result};")
+    proposable = (one for one in commands_of(state).values() if not one.timer_only)
+    commands = [writer.method(one, "Promise<{}>") for one in proposable]
+    queries = [writer.method(one, "{}") for one in queries_of(state).values()]
+    refusals = {one.__name__: writer.refusal(one) for one in refusals_of(state)}
     if not commands:
         raise BuildError(f"A view in JavaScript needs @command methods, but {name} has none")
     parts = (
@@ -48,6 +49,8 @@ def declarations(state: type) -> str:
         f"export type State = {name};",
         *writer.definitions,
         "\n".join(["export interface Commands {", *commands, "}"]),
+        "\n".join(["export interface Queries {", *queries, "}"]),
+        "\n".join(["export interface Refusals {", *refusals.values(), "}"]),
         (resources.files(__package__) / "room.d.ts").read_text(encoding="utf-8"),
     )
     return re.sub(r'(?m)^(  (?:readonly )?)"([A-Za-z_]\w*)"', r"\1\2", "\n\n".join(parts))
@@ -57,6 +60,23 @@ class _Writer:
     def __init__(self) -> None:
         self.definitions: list[str] = []
         self._names: dict[object, str] = {}
+
+    def method(self, method: Method[..., Any], result_format: str) -> str:
+        kinds, parameters = method.parameter_types, signature(method.function).parameters
+        optional = {one for one in kinds if parameters[one].default is not Parameter.empty}
+        fields = (f"{one}{'?' * (one in optional)}: {self.of(kinds[one])}" for one in kinds)
+        arguments = f"args{'?' * (optional == kinds.keys())}: {{ {'; '.join(fields)} }}"
+        result = result_format.format(self.of(method.result_type))
+        line = f"  {json.dumps(method.name)}({arguments * bool(kinds)}): {result};"
+        summary = (getdoc(method.function) or "").partition("\n")[0]
+        return f"  /** {summary.replace('*/', '* /')} */\n{line}" if summary else line
+
+    def refusal(self, kind: type[Refused]) -> str:
+        fields = ""
+        for name, annotation in attributes_of(kind).items():
+            with suppress(BuildError, TypeError):  # Such an attribute does not arrive.
+                fields += f" readonly {name}: {self.of(annotation)};"
+        return f"  {kind.__name__}: {{{fields} }};"
 
     def of(self, annotation: Any) -> str:
         return self.describe(inspect.type_info(annotation))

@@ -17,6 +17,13 @@ export interface Commands {
   remove(args: { id: string }): Promise<null>;
 }
 
+export interface Queries {
+}
+
+export interface Refusals {
+  Refused: { };
+}
+
 /** Somebody who has the page open. */
 export interface Person {
   /** `context.sender` of their commands, the same on all of their devices. */
@@ -39,10 +46,21 @@ export type Change = {
   };
 }[keyof Commands];
 
+/** A `Refused` exception: `type` is the name of its class, and `details` has its attributes. */
+export type Refusal = {
+  [Type in keyof Refusals]: Error & {
+    readonly name: "Refused";
+    readonly type: Type;
+    readonly details: Refusals[Type];
+  };
+}[keyof Refusals];
+
 /** What a view shows. Values that have not changed keep their identity. */
 export interface Snapshot {
   /** The state, with this window's pending changes applied. */
   readonly state: State;
+  /** Runs a `@query` on the newest snapshot's `state`. You can call it during a render. */
+  readonly query: Queries;
   readonly changes: readonly Change[];
   readonly me: Person;
   /** The other people who are here. */
@@ -51,6 +69,12 @@ export interface Snapshot {
   /** False with a view-only link. */
   readonly canWrite: boolean;
   readonly isOwner: boolean;
+  /** What the status bar says, for an app that replaces it. */
+  readonly saving: {
+    readonly level: "safe" | "fragile" | "halted";
+    readonly message: string;
+    readonly advice: string;
+  };
   nameOf(person: string, fallback?: string): string;
   /** Counts down to a `context.now` time, with a new snapshot each second. */
   secondsUntil(when: number): number;
@@ -59,12 +83,15 @@ export interface Snapshot {
 export interface Room {
   get(): Snapshot;
   subscribe(listener: () => void): () => void;
-  /** Proposes a command. If that is refused, the promise rejects with an error named "Refused". */
+  /** Proposes a command. If that is refused, the promise rejects with a `Refusal`. */
   readonly do: Commands;
+  isRefusal(error: unknown): error is Refusal;
   discard(change: Change): void;
   /** Returns the `href` of a route. */
   link(route: string): string;
-  navigate(route: string): void;
+  navigate(route: string, options?: { replace?: boolean }): void;
+  invite(): void;
+  openMenu(): void;
   setTitle(title: string): void;
   setActivity(activity: string): void;
   askName(): Promise<boolean>;
