@@ -19,6 +19,7 @@ PROJECTS = sorted(
 )
 LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json", ROOT / "requirements/demo.txt"]
 LOCKS += sorted(ROOT.glob("benchmarks/*/*/package-lock.json"))
+LOCKS += sorted(ROOT.glob("examples/*/package-lock.json"))
 
 each_project = pytest.mark.parametrize("project", PROJECTS, ids=lambda path: path.name)
 
@@ -126,6 +127,7 @@ def test_the_workspace_knows_every_package() -> None:
     packages = {name_of(path) for path in PROJECTS if path.parent.name == "packages"}
     assert packages == set(tool["uv"]["sources"])
     paths = {f"$MYPY_CONFIG_FILE_DIR/{path.relative_to(ROOT)}" for path in ROOT.glob("[pa]*/*/src")}
+    paths.add("$MYPY_CONFIG_FILE_DIR/examples/expenses/src")  # Its modules import each other.
     assert paths == set(tool["mypy"]["mypy_path"]) - {"$MYPY_CONFIG_FILE_DIR"}
 
 

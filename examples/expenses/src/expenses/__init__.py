@@ -1,0 +1,1 @@
+"""Splits the costs of a trip."""
