@@ -122,3 +122,9 @@ def test_the_front_page_links_to_every_app() -> None:
     read = Reader(front_page([APP, other], "static/aa/", {}))
     links = [found["href"] for tag, found in read.elements if tag == "a"]
     assert links == ["x/", "y/", "check/", "licences.txt"]
+    assert read.all("data-app") == []
+
+
+def test_the_front_page_opens_the_only_app() -> None:
+    read = Reader(front_page([APP], "static/aa/", {}))
+    assert (read.all("src"), read.all("data-app")) == (["static/aa/only_app.js"], ["x/"])

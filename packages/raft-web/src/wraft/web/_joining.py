@@ -33,10 +33,6 @@ class JoinedRoom(Room[T_co], Protocol[T_co]):
         """The invite link."""
 
     @property
-    def saving(self) -> str:
-        """The status bar's message, such as "Saved. 3 devices connected."."""
-
-    @property
     def error(self) -> str:
         """Why changes are not being shared and what the user can do about it; "" if all is well."""
 

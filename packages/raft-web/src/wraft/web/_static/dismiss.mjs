@@ -37,7 +37,7 @@ export function closeOnEscapeOrTap(foot) {
     if (frontDialog(foot)) {
       // The second half of a double tap must not close the dialog that the first has opened.
       hasClosed = beganOnBackdrop && event.detail === 1;
-      if (hasClosed) closeFront(foot);
+      if (hasClosed || target.closest(".entries")) closeFront(foot);
     } else if (foot.contains(target)) {
       if (target.closest(".entries") || !target.closest(".menu, .panel")) closeFront(foot);
     } else if (hasClosed || toggleOfOpenMenu(foot)) {

@@ -118,7 +118,8 @@ async function versioned(request, path) {
 }
 
 addEventListener("install", (event) => event.waitUntil(install().catch(giveUp)));
-addEventListener("activate", (event) => event.waitUntil(tellWindows()));
+// The page of a first visit needs the cache too, because its view may import more modules later.
+addEventListener("activate", (event) => event.waitUntil(clients.claim().finally(tellWindows)));
 addEventListener("message", ({ ports }) => ports[0]?.postMessage(VERSION));
 addEventListener("fetch", (event) => {
   const { request } = event;

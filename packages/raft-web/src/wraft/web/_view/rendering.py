@@ -38,6 +38,8 @@ class App(Generic[T]):
     :param missing_items: see `wraft.web.app.PageOptions`
     :param keeps_refused: let the view show refused changes instead of the shell. They stay in
         `Room.changes`, even across reloads, until you call `Room.discard`.
+    :param bar: False if the view replaces the status bar, using `Room.saving`, `Room.invite` and
+        `Room.open_menu`. Warnings still appear, and a view-only link keeps its bar.
     """
 
     make_state: Callable[[], T]
@@ -46,6 +48,7 @@ class App(Generic[T]):
     start: Callable[[Room[T]], object] | None = None
     missing_items: Callable[[T, T], Iterable[tuple[str, Any]]] | None = None
     keeps_refused: bool = False
+    bar: bool = True
 
     def __call__(self) -> Page:
         """Create the page for one window. Called by the shell."""
@@ -153,7 +156,7 @@ class _ViewPage:
     def __init__(self, app: App[Any]) -> None:
         self.make_state = app.make_state
         self.options = PageOptions(
-            app.missing_items, viewable=True, keeps_refused=app.keeps_refused
+            app.missing_items, viewable=True, keeps_refused=app.keeps_refused, bar=app.bar
         )
         self._app = app
 

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from wraft.web._shell.session.room import MemberRoom
     from wraft.web._shell.ui.copies import CopyDialogs
     from wraft.web._shell.ui.document import Document
-    from wraft.web._shell.ui.saving import Saving
     from wraft.web.app import Page
 
 
@@ -98,6 +97,7 @@ class Presenter:
             keep_copy=lambda: copies.keep(room.salvage, "replaced"),
             on_removed=partial(self.rotation.note, offers=True),
         )
+        room.invite, room.open_menu = self._invite, self.menu.open
         self._opens_links = bool(document.settings.entry) and not document.settings.is_demo
         """False with `join` and in the demo, whose pages open no restored version or owner link."""
         self._deletions = Deletions(lambda: node.contents, copies.daily.keep)
@@ -106,7 +106,6 @@ class Presenter:
         self._borrowed: BorrowedState | None = None
         """Exists until this device has data of its own."""
         self._drawn: Screen | None = None
-        self._claim: Saving | None = None
         self._saved_title = ""
         self._has_met_others = False
 
@@ -267,10 +266,12 @@ class Presenter:
     def _decide(self, facts: Facts) -> Screen:
         """A claim may stay during a quick change, but none appears while a change is pending."""
         screen = decide(facts)
-        if facts.has_pending and screen.saving != self._claim:
+        if facts.has_pending and screen.saving != self.room.saving:
             self.room.pending.report_now()
             screen = decide(facts._replace(is_slow=True))
-        self._claim = screen.saving
+        if screen.saving != self.room.saving:
+            self.room.saving = screen.saving
+            self.room.refresh()
         return screen
 
     def _facts(self) -> Facts:
@@ -289,10 +290,13 @@ class Presenter:
         replacement = link.replacement(status)
         # With `join` there is no overview in which to find a newer link.
         seeks_link = bool(document.settings.entry) and (replacement == "closed" or has_waited)
+        # A broken view may have lost its button for the menu, which can still save the data.
+        needs_bar = bool(document.settings.entry) and document.has_app_failed
         return Facts(
             status,
             noun,
             has_app=has_app,
+            has_bar=self.page.options.bar or needs_bar,
             is_borrowed=room.borrowed is not None,
             has_pending=any(change.error is None for change in room.changes),
             is_slow=room.pending.is_slow,
@@ -357,11 +361,18 @@ class Presenter:
             self._opens_links and versions,
         )
         rows = status_rows(facts.status, self.room.internals, self.network.direct)
-        menu = self.menu.toggle(), self.menu.view(facts.status, entries, rows)
-        invite = button("Invite", "invite", self.invitation.open, "plain primary")
+        panel = self.menu.view(facts.status, entries, rows)
+        if facts.has_bar:
+            menu = self.menu.toggle(), panel
+            invite = button("Invite", "invite", self.invitation.open, "plain primary")
+            controls = bar_view(
+                screen.saving, menu, people.view(), not facts.replacement and invite
+            )
+        else:
+            controls = self.menu.dialog(panel)
         return (
             banners,
-            bar_view(screen.saving, menu, people.view(), not facts.replacement and invite),
+            controls,
             self.invitation.view(facts),
             self.new_link.view(),
             self.invitation.owner_link_view(self.room.ownership.secret),
@@ -383,6 +394,13 @@ class Presenter:
             "kept-link": partial(self.new_link.open, Kind.KEPT),
             "decline-link": partial(self.rotation.note, offers=False),
         }
+
+    def _invite(self) -> None:
+        if self.rotation.replacement(self.node.status()):
+            self.document.messages.show_briefly("To invite somebody, open the new link first.")
+        else:
+            self.invitation.open()
+            self.document.redraw()
 
     async def _add_left_behind(self) -> None:
         try:

@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 
 from wraft.web import html as h
 from wraft.web._shell.ui.messages import button, more_view
-from wraft.web._shell.ui.saving import Saving
 from wraft.web._shell.ui.screen import Banner, Opening
+from wraft.web.app import Saving
 
 Actions = dict[str, Callable[[], object]]
 """The handlers of `Banner.buttons`."""

@@ -110,6 +110,13 @@ class Menu:
         self._offer_requests = 0
         """How often the user has asked to see the current offer of a new cluster."""
 
+    def open(self) -> None:
+        self.is_open = True
+        self._document.redraw()
+
+    def _close(self) -> None:
+        self.is_open = False
+
     def poll(self, status: Status, *, would_fork: bool = False) -> None:
         """Poll for changes that raise no event. Call this every second while the page is shown.
 
@@ -140,6 +147,18 @@ class Menu:
 
         more = {"aria_expanded": self.is_open, "aria_controls": "raft-panel"}
         return button("Menu", "panel-toggle", toggle, "plain menu", **more)
+
+    def dialog(self, panel: h.Element) -> h.Element:
+        """Return the panel as a dialog, for a page that has no bar to attach it to."""
+        return h.dialog(
+            h.h2("Menu", id="raft-menu"),
+            panel,
+            button("Close", "close-menu", self._close, "answer", autofocus=True),
+            modal=self.is_open,
+            on_close=self._close,
+            class_="menu-dialog",
+            aria_labelledby="raft-menu",
+        )
 
     def view(self, status: Status, entries: h.Child, facts: Iterable[Row]) -> h.Element:
         """Return the panel.

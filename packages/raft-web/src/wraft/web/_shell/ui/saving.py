@@ -9,34 +9,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from wraft.core import PROCESS, is_keeper
 from wraft.core.errors import Removed
 from wraft.core.unstable import Level
+from wraft.web.app import Saving
 
 if TYPE_CHECKING:
     from wraft.core import Status
 
 
 _WORDS: Final = ("no", "one", "two", "three", "four")
-
-
-class Saving(NamedTuple):
-    """What the bar says, and how serious it is. A phone shows `advice` below `message`."""
-
-    level: Level
-    message: str
-    advice: str = ""
-
-    @property
-    def text(self) -> str:
-        return f"{self.message} {self.advice}".strip()
-
-
 _WAIT: Final = "Changes wait here."
 _MAY_CLOSE: Final = "You can close this page."
 
+CONNECTING: Final = Saving(Level.FRAGILE, "Connecting…")
 CHANGING_KIND: Final = Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open.")
 
 
@@ -90,6 +78,11 @@ def describe_saving(
     return next(messages)
 
 
+def is_warning(saving: Saving) -> bool:
+    """Whether the user must see this even in an app without the bar."""
+    return not saving.message.startswith("Saved")
+
+
 def _halted(
     status: Status, *, is_closed: bool, is_borrowed: bool, is_refused: bool
 ) -> Iterator[Saving]:
@@ -126,7 +119,7 @@ def _waiting(status: Status, reach: _Reach) -> Iterator[Saving]:
             yield Saving(Level.HALTED, "Changes may be missing.", "Open the other devices.")
         if status.voters and {*status.voters} <= {*status.state.outdated_members}:
             yield Saving(Level.HALTED, _WAIT, "The others need an update.")
-        yield Saving(Level.FRAGILE, "Connecting…")
+        yield CONNECTING
 
 
 def _impaired(status: Status, reach: _Reach, *, is_slow: bool) -> Iterator[Saving]:

@@ -10,13 +10,15 @@ from typing import Final, Literal, NamedTuple
 
 from wraft.core import RaftError, Role, Status, is_keeper
 from wraft.core.errors import Diverged, Removed, Superseded
+from wraft.core.unstable import Level
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.web._shell.model.link_rotation import Replacement
 from wraft.web._shell.storage.storage_manager import StorageEstimate
 from wraft.web._shell.ui.connection import UNREACHABLE
 from wraft.web._shell.ui.errors import Update, outdated_notice
 from wraft.web._shell.ui.messages import error_text
-from wraft.web._shell.ui.saving import CHANGING_KIND, Saving, describe_saving
+from wraft.web._shell.ui.saving import CHANGING_KIND, describe_saving, is_warning
+from wraft.web.app import Saving
 
 STUCK_AFTER: Final = 4.0
 """Seconds after which the opening screen says that nobody has the data."""
@@ -31,6 +33,7 @@ class Facts(NamedTuple):
     status: Status
     noun: str  # what the app calls its data
     has_app: bool = True  # There is data to show.
+    has_bar: bool = True
     is_borrowed: bool = False  # That data is another device's.
     has_pending: bool = False  # changes of this device
     is_slow: bool = False  # One of them has waited for a noticeable time.
@@ -78,7 +81,7 @@ class Banner(NamedTuple):
     text: str  # at most 25 words
     buttons: Mapping[str, str] = {}  # labels by action, which is also their `data-testid`
     kind: Literal["warning", "halted", "calm", "transient"] = "warning"
-    error: str = ""  # what a page without the bar says instead
+    error: str = ""  # what `JoinedRoom.error` says instead
     links_to_check: bool = False
     more: str = ""  # behind "More"
 
@@ -100,7 +103,7 @@ class Screen(NamedTuple):
     saving: Saving
     banners: Sequence[Banner]  # the most serious first
     opening: Opening | None
-    error: str  # the most serious one, for a page without the bar
+    error: str  # the most serious one, for `JoinedRoom.error`
 
 
 def decide(facts: Facts) -> Screen:
@@ -116,6 +119,7 @@ def decide(facts: Facts) -> Screen:
         )
     banners = [
         *_obstacles(facts, saving),
+        *_saving_warning(facts, saving),
         *_delays(facts),
         *_reminders(facts),
         *_owner_notices(facts),
@@ -212,6 +216,13 @@ def _left_out(facts: Facts, saving: Saving) -> Iterator[Banner]:
         text = _RESTORED.format(noun=noun)
         error = f"The server has another version of this {noun}."
         yield Banner("restored", f"{text} {_KEEPS_OWN}", {"rejoin": "Continue"}, error=error)
+
+
+def _saving_warning(facts: Facts, saving: Saving) -> Iterator[Banner]:
+    """Yield the bar's warning if there is no bar, because the app may not show it."""
+    if not facts.has_bar and is_warning(saving):
+        is_halted = saving.level is Level.HALTED
+        yield Banner("saving-warning", saving.text, kind="halted" if is_halted else "transient")
 
 
 def _delays(facts: Facts) -> Iterator[Banner]:

@@ -23,6 +23,7 @@ PARTS = (
     "keep_site.mjs",
     "last_view.js",
     "member.css",
+    "only_app.js",
     "python.mjs",
     "requirements.mjs",
     "room.mjs",
@@ -96,7 +97,7 @@ def app_page(
 
 
 def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) -> str:
-    """Return the front page, which links the apps.
+    """Return the front page, which links the apps. If there is only one, it opens that app.
 
     :param pictures: the URLs of the apps' pictures, by name
     """
@@ -108,12 +109,19 @@ def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) ->
         + "</a></li>"
         for app in apps
     )
-    title = apps[0].title if len(apps) == 1 else "Shared apps"
+    title, redirect = "Shared apps", ""
+    if len(apps) == 1:
+        title = apps[0].title
+        redirect = (
+            f'<script data-cfasync="false" src="{html.escape(static)}only_app.js" '
+            f'data-app="{html.escape(apps[0].name)}/"></script>'
+        )
     return _fill(
         "front.html",
         policy=_policy({}),
         title=html.escape(title),
         static=html.escape(static),
+        redirect=redirect,
         apps=entries,
     )
 
