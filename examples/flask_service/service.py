@@ -10,13 +10,20 @@ from urllib.request import urlopen
 from flask import Flask
 
 from wraft.coordination import BlockingCluster, Coordination
+from wraft.core import Unavailable
 from wraft.node import Client
 
 SUPPLIER = os.environ.get("SUPPLIER", "data:,4.50")
 """A URL that returns the price. The default is a data URL, so no server is needed."""
 
 app = Flask(__name__)
-cluster = BlockingCluster(Client(Coordination, os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]))
+cluster = BlockingCluster(Client(Coordination, os.getenv("CLUSTER"), os.getenv("WRAFT_TOKEN")))
+
+
+@app.errorhandler(Unavailable)
+def unavailable(_error: Unavailable) -> tuple[str, int]:
+    """Ask for the same request again, which is safe because both routes are idempotent."""
+    return "Please try again.", 503
 
 
 @app.put("/margin/<float:margin>")

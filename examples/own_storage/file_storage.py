@@ -5,6 +5,7 @@ Each record is prefixed with its kind ("c" for the checkpoint, otherwise "r") an
 
 import asyncio
 import os
+import secrets
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
@@ -101,10 +102,11 @@ class Settings(Struct):
 async def main() -> None:
     """Start the same member three times, to show that its data survives a restart."""
     with tempfile.TemporaryDirectory() as folder:
+        node_id = secrets.token_hex(8)  # It lasts as long as the journal.
         for colour in ("red", "blue", "green"):
             node = Node(
                 Settings(),
-                node_id="a",
+                node_id=node_id,
                 storage=FileStorage(Path(folder, "journal")),
                 transport=MemoryNetwork().transport(),
                 bootstrap=True,

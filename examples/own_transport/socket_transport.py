@@ -4,6 +4,7 @@ Peers are not authenticated, so the folder must not be accessible to other users
 """
 
 import asyncio
+import secrets
 import tempfile
 from collections.abc import Callable
 from contextlib import AsyncExitStack
@@ -111,12 +112,12 @@ async def main() -> None:
         nodes = [
             Node(
                 Settings(),
-                node_id=name,
+                node_id=secrets.token_hex(8),
                 storage=MemoryStorage(),
                 transport=SocketTransport(folder),
-                bootstrap=name == "a",
+                bootstrap=number == 0,
             )
-            for name in "abc"
+            for number in range(3)
         ]
         for node in nodes:
             await stack.enter_async_context(node)

@@ -13,7 +13,7 @@ from fastapi import FastAPI, Request
 from fastapi.responses import FileResponse, JSONResponse
 from fastapi.sse import EventSourceResponse
 
-from wraft.core import NoLeader, OutcomeUnknown, Overloaded, Refused
+from wraft.core import Refused, Unavailable
 from wraft.node import Client
 
 from .tickets import Tickets  # noqa: TID252 - the folder can be copied anywhere
@@ -63,9 +63,7 @@ async def refused(_request: Request, error: Exception) -> JSONResponse:
     return JSONResponse(str(error), 409)
 
 
-@app.exception_handler(NoLeader)
-@app.exception_handler(OutcomeUnknown)
-@app.exception_handler(Overloaded)
+@app.exception_handler(Unavailable)
 async def unavailable(_request: Request, _error: Exception) -> JSONResponse:
     """Ask for the same request again, because the order may or may not have been booked."""
     return JSONResponse("Not confirmed yet. Please try again.", 503)

@@ -62,6 +62,13 @@ def test_use_a_client(tmp_path: Path) -> None:
     follow((DOCS / "how_to/use_a_client.md").read_text(), tmp_path, {"740": str(free_tens())})
 
 
+@pytest.mark.nightly
+def test_django(tmp_path: Path) -> None:
+    state, *_ = blocks(DOCS / "how_to/use_a_client.md", "python")
+    begin = f"Save this as `tickets.py`:\n\n```python\n{state}```\n"
+    follow(begin + (DOCS / "how_to/django.md").read_text(), tmp_path)
+
+
 def test_the_client_guide_shows_the_state_of_the_ticket_shop() -> None:
     state, *_ = blocks(DOCS / "how_to/use_a_client.md", "python")
     assert (DOCS.parent / "examples/ticket_shop/tickets.py").read_text().endswith(state)

@@ -318,11 +318,8 @@ class Scores(Struct):
 @pytest.mark.parametrize(
     "name, place",
     [
-        ("best", "Scores.best"),
-        ("by_name", "Scores.by_name['ann']"),
         ("by_points", "a key of Scores.by_points"),
         ("seen", "an item of Scores.seen"),
-        ("rounds", "Scores.rounds[0].points"),
     ],
 )
 def test_an_int_instead_of_a_float_is_named(name: str, place: str) -> None:
@@ -335,9 +332,7 @@ def test_an_int_instead_of_a_float_is_named(name: str, place: str) -> None:
 @pytest.mark.parametrize(
     "kind, default, right",
     [
-        (float, 0, "0.0"),
-        (float | None, 1, "1.0"),
-        (tuple[float, float], (0, 0.5), "(0.0, 0.5)"),
+        (list[float], (0, 0.5), "[0.0, 0.5]"),
         (Decimal, 0, "Decimal('0')"),
     ],
 )
@@ -352,12 +347,17 @@ def test_a_default_that_a_snapshot_would_change_is_refused_without_checks(
     assert str(raised.value).endswith(f"write {right}")
 
 
+@pytest.mark.parametrize("name", ["best", "by_name", "rounds"])
+def test_a_command_may_store_an_int_for_a_float(name: str) -> None:
+    Replica(Scores()).propose(Scores.put(name, whole=True))
+
+
 def test_such_a_default_of_a_parameter_is_refused() -> None:
     class Bonus(Scores):
         @command
-        def add(self, context: Context, points: float = 1) -> None: ...
+        def add(self, context: Context, points: Decimal = 1) -> None: ...  # type: ignore[assignment]  # the mistake
 
-    with pytest.raises(InvalidState, match=r"points of add has the default 1,.* write 1\.0"):
+    with pytest.raises(InvalidState, match=r"points of add has the default 1,.* write Decimal"):
         Replica(Bonus(), check_seconds=None)
 
 

@@ -70,7 +70,7 @@ class UnknownType:
         (NoResultType(), "must take a command and a context"),
         (NoContext(), "must take a command and a context"),
         (TwoCommands(), "must take a command and a context"),
-        (UnknownType(), "name 'Nowhere' is not defined.*top level of a module"),
+        (UnknownType(), "name 'Nowhere' is not defined.*top level of the module"),
     ],
     ids=lambda value: "" if isinstance(value, str) else type(value).__name__,
 )

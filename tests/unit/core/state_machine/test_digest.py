@@ -13,6 +13,7 @@ from zlib import crc32
 
 import pytest
 from msgspec import UNSET, Struct, UnsetType, defstruct
+from msgspec.structs import asdict
 
 from wraft.core import Context, command
 from wraft.core._state_machine.digest import digest_of, encode_canonical
@@ -104,8 +105,11 @@ def test_the_seed_of_hashes_does_not_matter(seed: str, monkeypatch: pytest.Monke
 
 
 def test_a_restored_state_has_the_digest_of_the_original() -> None:
-    original = StateMachine(example())
-    restored = StateMachine(Everything())
+    class More(Everything):
+        sizes: set[float] = set()
+
+    original = StateMachine(More(**asdict(example()), sizes={1}))  # It is restored as 1.0.
+    restored = StateMachine(More())
     restored.restore(original.snapshot())
     assert restored.snapshot() != original.snapshot()
     assert restored.digest() == original.digest()

@@ -132,7 +132,7 @@ async def test_programs_without_an_event_loop_use_a_thread() -> None:
 
     async with cluster() as members:
         assert await asyncio.to_thread(program, members.client()) == "red"
-        with pytest.raises(NotConnected):
+        with pytest.raises(ClientRejected):
             await asyncio.to_thread(program, Client(Store, members.addresses[0], new_token()))
 
 
@@ -175,9 +175,9 @@ async def test_the_first_connection_says_what_is_wrong() -> None:
             async with members.client():
                 pass
     with pytest.raises(ValueError, match="give either"):
-        Client(Store, members.addresses[0])
+        await Client(Store, members.addresses[0]).__aenter__()
     with pytest.raises(ValueError, match="Clients do not use the cluster key"):
-        Client(Store, members.addresses[0], KEY)
+        await Client(Store, members.addresses[0], KEY).__aenter__()
 
 
 @pytest.mark.slow

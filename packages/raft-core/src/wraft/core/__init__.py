@@ -24,6 +24,7 @@ from wraft.core.errors import (
     Stopped,
     StorageError,
     TooLarge,
+    Unavailable,
 )
 from wraft.core.interfaces import Journal, State, Storage, Transport
 
@@ -94,6 +95,7 @@ __all__ = [
     "StorageError",
     "TooLarge",
     "Transport",
+    "Unavailable",
     "Viewer",
     "command",
     "is_keeper",

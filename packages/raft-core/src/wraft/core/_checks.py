@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from typing import Any
 
+from wraft.core._redaction import hide_tokens
 from wraft.core._types import MAX_COUNT, MAX_NAME, MAX_REQUESTER
 from wraft.core.errors import InvalidConfig
 
@@ -23,6 +24,13 @@ def check_type(name: str, value: object, expected: Any, description: str) -> Non
     """:raises InvalidConfig: ``value`` is not an instance of ``expected``, a type or a union."""
     if not isinstance(value, expected):
         raise InvalidConfig(f"{name} is {value!r}, but must be {description}")
+
+
+def check_no_token(**arguments: object) -> None:
+    """:raises InvalidConfig: an argument contains a token, which paths or logs would reveal."""
+    for name, value in arguments.items():
+        if hide_tokens(str(value)) != str(value):
+            raise InvalidConfig(f"{name} contains a client token, which does not belong there")
 
 
 def check_flag(name: str, value: object) -> None:
@@ -77,7 +85,7 @@ def requester(by: str) -> str:
     :raises InvalidConfig: it is not a string
     """
     check_type("by", by, str, "a string that names the requester")
-    return printable(by)[:MAX_REQUESTER]
+    return printable(hide_tokens(by))[:MAX_REQUESTER]
 
 
 def check_names(name: str, values: object) -> None:

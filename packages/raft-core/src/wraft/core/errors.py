@@ -5,15 +5,16 @@ RaftError
 |-- InvalidState               the State cannot be used, for example without annotations
 |-- NondeterminismError        a test or `wraft web dev` found that replicas would differ
 |-- TooLarge                   a command or a message is larger than allowed
-|-- Overloaded                 too many requests are pending; retry later
-|-- NoLeader                   no leader was found in time; nothing was done
+|-- Unavailable                the cluster did not confirm the call; try again later
+|   |-- Overloaded             too many requests are pending; nothing was done
+|   |-- NoLeader               no leader was found in time; nothing was done
+|   `-- OutcomeUnknown         the command may or may not be applied
 |-- OperationRefused           an administrative request was rejected
 |-- CommandFailed              State.apply raised an exception for this command
 |   |-- Refused                the State refused the command, which is a normal outcome
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- QueryFailed                a member could not answer a client's query
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
-|-- OutcomeUnknown             the command may or may not be applied
 |-- Stopped                    the member is not running
 |   |-- Removed                it was removed from the cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
@@ -31,6 +32,8 @@ RaftError
 `-- InvariantBroken            a bug in this package; the member stops
 """
 
+from wraft.core._redaction import hide_tokens
+
 
 class RaftError(Exception):
     """The base class of all wraft-core errors."""
@@ -38,6 +41,9 @@ class RaftError(Exception):
 
 class InvalidConfig(RaftError, ValueError):
     """An argument or setting has a wrong type or value. The message says what is allowed."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(hide_tokens(message))
 
 
 class InvalidState(RaftError, TypeError):
@@ -58,7 +64,15 @@ class TooLarge(RaftError, ValueError):
     """
 
 
-class Overloaded(RaftError):
+class Unavailable(RaftError):
+    """The cluster did not confirm the call, so try again later. A web app answers with HTTP 503.
+
+    Nothing was done, unless this is an ``OutcomeUnknown``. In that case, repeat a command only if
+    it is idempotent.
+    """
+
+
+class Overloaded(Unavailable):
     """Too many requests are pending, so nothing was done. Retry when some have finished.
 
     :param what: what is pending; without a ``limit``, the whole message
@@ -114,7 +128,7 @@ class StateFailed(RaftError):
     """
 
 
-class NoLeader(RaftError):
+class NoLeader(Unavailable):
     """No leader was found in time. The command is not applied, or nothing was read.
 
     ``leader`` is the last known leader, or None.
@@ -126,7 +140,7 @@ class NoLeader(RaftError):
         self.leader = leader
 
 
-class OutcomeUnknown(RaftError):
+class OutcomeUnknown(Unavailable):
     """The command may have been applied, may be applied later, or may never be applied.
 
     The call timed out, the member stopped, or the client's session expired. If the message begins

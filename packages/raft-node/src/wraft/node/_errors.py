@@ -25,11 +25,11 @@ class DataDirectoryRefused(NodeError):
     """The data directory belongs to another cluster, or cannot be used."""
 
 
-class NotConnected(NodeError):
+class NotConnected(NodeError, errors.Unavailable):
     """The client could not reach any member within its timeout."""
 
 
-class ClientRejected(NotConnected):
+class ClientRejected(NodeError):
     """The members rejected the client's token, or run another State."""
 
 
@@ -94,7 +94,6 @@ _OF_ERRORS = (
     (errors.Removed, ExitCode.REMOVED),
     (errors.Superseded, ExitCode.SUPERSEDED),
     (PermissionDenied, ExitCode.PERMISSION_DENIED),
-    (ClientRejected, ExitCode.FAILED),
     (NotConnected, ExitCode.NOT_RUNNING),
 )
 

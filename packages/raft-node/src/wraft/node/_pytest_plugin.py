@@ -1,7 +1,7 @@
-"""The `raft_cluster` pytest fixture, which runs real members for the duration of a test.
+"""The pytest fixtures that run real members for the duration of a test.
 
-pytest always loads this module, so the slow imports are deferred until a test uses the fixture.
-The fixture is synchronous, because an async one may get a different event loop than its test.
+pytest always loads this module, so the slow imports are deferred until a test uses a fixture.
+`raft_cluster` is synchronous, because an async fixture may get another event loop than its test.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import asyncio
 import inspect
 import signal
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator
+from contextlib import ExitStack
 from functools import partial, wraps
 from traceback import format_stack
 from types import FrameType
@@ -19,7 +20,7 @@ import pytest
 
 if TYPE_CHECKING:
     from wraft.core import State
-    from wraft.node.testing import LocalCluster, MakeCluster
+    from wraft.node.testing import BlockingLocalCluster, LocalCluster, MakeCluster
 
 
 class Clusters:
@@ -124,7 +125,8 @@ def raft_cluster(
     if not (has_asyncio or "anyio_backend" in request.fixturenames) or not is_async:
         pytest.fail(
             "raft_cluster needs an `async def` test with @pytest.mark.anyio or, if pytest-asyncio "
-            "is installed, @pytest.mark.asyncio. Or set anyio_mode or asyncio_mode to auto",
+            "is installed, @pytest.mark.asyncio. Or set anyio_mode or asyncio_mode to auto. In a "
+            "synchronous test, use blocking_raft_cluster",
             pytrace=False,
         )
     if "anyio_backend" in request.fixturenames:
@@ -153,3 +155,24 @@ def raft_cluster(
         item.obj = run
         item.addfinalizer(partial(setattr, item, "obj", test))
     return make
+
+
+@pytest.fixture
+def blocking_raft_cluster(
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Generator[Callable[..., BlockingLocalCluster[Any]]]:
+    """Like `raft_cluster`, for synchronous tests, such as those of Django or Flask views.
+
+    The function returns a `wraft.node.testing.BlockingLocalCluster`.
+    """
+    from wraft.node import testing  # noqa: PLC0415  pytest always loads this module
+
+    def make(
+        size: int = 3, *, state: Callable[[], State], **options: Any
+    ) -> BlockingLocalCluster[Any]:
+        directory = tmp_path_factory.mktemp("cluster")
+        cluster = testing.LocalCluster(state, directory=directory, size=size, **options)
+        return clusters.enter_context(testing.BlockingLocalCluster(cluster))
+
+    with ExitStack() as clusters:
+        yield make

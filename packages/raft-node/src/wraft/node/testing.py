@@ -13,10 +13,11 @@ import asyncio
 import inspect
 import os
 import time
-from collections.abc import Callable, Iterable
-from contextlib import AsyncExitStack
+from collections.abc import Awaitable, Callable, Iterable
+from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
-from typing import Any, Final, Generic, Literal, Protocol, Self
+from types import TracebackType
+from typing import Any, Final, Generic, Literal, Protocol, Self, TypeVar, cast
 
 import msgspec
 
@@ -44,13 +45,17 @@ from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.unstable import PATH as KEEPER_PATH
 
 try:
+    from anyio.from_thread import start_blocking_portal
+
     from wraft.introducer import serve as serve_introducer
 except ModuleNotFoundError as error:
     raise ModuleNotFoundError(
         "raft_cluster and LocalCluster need an extra: install wraft[testing]", name=error.name
     ) from error
 
-__all__ = ["LocalCluster", "MakeCluster", "WaitTimedOut"]
+__all__ = ["BlockingLocalCluster", "LocalCluster", "MakeCluster", "WaitTimedOut"]
+
+T = TypeVar("T")
 
 _POLL_INTERVAL: Final = 0.01
 
@@ -312,15 +317,21 @@ class LocalCluster(Generic[S_co]):
         tokens = Tokens(await self.wait_for_leader())
         return await tokens.create(rights, name=name, expires=expires, timeout=self.timeout)
 
-    async def client(self, rights: Rights = ALL_RIGHTS) -> Client[S_co]:
+    async def client(
+        self,
+        rights: Rights = ALL_RIGHTS,
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - a setting of the client
+    ) -> Client[S_co]:
         """Return a connected client with a token of its own. It is closed with the cluster.
 
+        :param timeout: see `Client`. The default is the cluster's
         :raises InvalidConfig: the members use WebRTC, which clients cannot
         """
         if self._server is not None:
             raise InvalidConfig('a client needs transport="tcp"')
         token = await self.create_token(rights)
-        client = Client(self._state, self.addresses, token, timeout=self.timeout)
+        client = Client(self._state, self.addresses, token, timeout=timeout or self.timeout)
         return await self._clients.enter_async_context(client)
 
     def advance(self, seconds: float) -> None:
@@ -437,6 +448,59 @@ class LocalCluster(Generic[S_co]):
             f"{len(status.connected)}" + (f", {status.error}" if status.error else "")
             for number, status in self._statuses().items()
         )
+
+
+class BlockingLocalCluster(Generic[S_co]):
+    """Runs a `LocalCluster` in a background thread during a `with` block, for synchronous tests.
+
+    With pytest, use the fixture `blocking_raft_cluster`.
+    """
+
+    def __init__(self, cluster: LocalCluster[S_co]) -> None:
+        self._cluster = cluster
+
+    def __enter__(self) -> Self:
+        with ExitStack() as stack:
+            self._portal = stack.enter_context(start_blocking_portal())
+            stack.enter_context(self._portal.wrap_async_context_manager(self._cluster))
+            self._exit = stack.pop_all()
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        self._exit.__exit__(kind, error, trace)
+
+    def call(self, function: Callable[[LocalCluster[S_co]], Awaitable[T] | T]) -> T:
+        """Call a function with the `LocalCluster` in its thread, and await the result if needed.
+
+        For example: `cluster.call(lambda local: local.partition([0], [1, 2]))`.
+        """
+        return cast("T", self._portal.call(function, self._cluster))
+
+    def client(self, rights: Rights = ALL_RIGHTS, *, timeout: float | None = None) -> Client[S_co]:
+        """See `LocalCluster.client`. Use it through `Client.blocking`."""
+        return self._portal.call(lambda: self._cluster.client(rights, timeout=timeout))
+
+    @property
+    def leader_number(self) -> int:
+        """See `LocalCluster.leader_number`."""
+        return self._portal.call(lambda: self._cluster.leader_number)
+
+    def kill(self, number: int) -> None:
+        """See `LocalCluster.kill`."""
+        self._portal.call(self._cluster.kill, number)
+
+    def restart(self, number: int) -> None:
+        """See `LocalCluster.restart`."""
+        self._portal.call(self._cluster.restart, number)
+
+    def advance(self, seconds: float) -> None:
+        """See `LocalCluster.advance`."""
+        self._portal.call(self._cluster.advance, seconds)
 
 
 def _check_webrtc() -> None:

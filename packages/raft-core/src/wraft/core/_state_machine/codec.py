@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import msgspec
 
+from wraft.core._redaction import hide_tokens
 from wraft.core._state_machine.commands import (
     Call,
     CommandMethod,
@@ -41,7 +42,7 @@ from wraft.core._state_machine.values import (
 )
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import FAILED
-from wraft.core.errors import InvalidState, OutcomeUnknown
+from wraft.core.errors import InvalidState, OutcomeUnknown, RaftError
 from wraft.core.interfaces import State
 
 _encode: Final = msgspec.msgpack.Encoder().encode
@@ -137,8 +138,9 @@ class Codec:
         name = type(query).__name__
         if not isinstance(query, Query) or name not in self.queries:
             raise TypeError(
-                f"{given!r:.100} is not a query of {state}. A member runs only the methods that "
-                f"are marked with @query: pass {state}.method or {state}.method(arguments)"
+                f"{hide_tokens(repr(given)):.100} is not a query of {state}. A member runs only "
+                f"the methods that are marked with @query: pass {state}.method or "
+                f"{state}.method(arguments)"
             )
         try:
             decoded = self.decode_query(name, data := encode(query))
@@ -191,6 +193,13 @@ class Codec:
             raise OutcomeUnknown(
                 f"the command was applied, but its result does not match its annotation: {error}"
             ) from error
+
+    def result_or_error(self, outcome: Outcome, command: object) -> Any:
+        """Like ``decode_outcome``, but return the error instead of raising it."""
+        try:
+            return self.decode_outcome(outcome, command)
+        except RaftError as error:
+            return error
 
 
 _decoder: Final[Callable[[Any], MsgpackDecoder[Any]]] = cache(MsgpackDecoder)

@@ -33,6 +33,7 @@ import msgspec
 from msgspec.structs import asdict, astuple
 
 from wraft.core._context import Context
+from wraft.core._state_machine.annotations import IMPORT_ADVICE, check_annotation, reject_pydantic
 from wraft.core._state_machine.copying import copy_of
 from wraft.core._state_machine.sources import remember_sources
 from wraft.core._state_machine.values import find_difference, is_exact_number, is_hashable
@@ -147,6 +148,7 @@ class Method(Generic[P, R]):
         """Whether ``call_type`` has the method's own signature, which is much faster."""
 
     def __set_name__(self, owner: type, name: str) -> None:
+        reject_pydantic(owner)  # Or pydantic would ask to annotate this method as a field.
         remember_sources(owner)
         self._owner = owner
         _UNBOUND.discard((self.function.__module__, self.function.__qualname__))
@@ -241,8 +243,7 @@ class Method(Generic[P, R]):
             hints = get_type_hints(self.function, localns=owner, include_extras=True)
         except NameError as error:
             raise self._invalid(
-                f"has annotations that cannot be resolved ({error}): define or import its types "
-                "at the top level of the module"
+                f"has annotations that cannot be resolved ({error}): {IMPORT_ADVICE}"
             ) from error
         if self._context and hints.get(self._context) is not Context:
             raise self._lacks_context()
@@ -254,6 +255,7 @@ class Method(Generic[P, R]):
         return hints
 
     def _decoder(self, kind: Any, what: str) -> MsgpackDecoder[Any]:
+        check_annotation(kind, self._title)
         try:
             decoder = MsgpackDecoder(kind)
             info = msgspec.inspect.type_info(kind)

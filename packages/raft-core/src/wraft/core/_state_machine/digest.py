@@ -1,6 +1,6 @@
 """The digest of a State, which is equal for equal states across processes and Python versions.
 
-Snapshot bytes are not: a set is ordered by its hashes, and a ``float`` field that was assigned 0 is
+Snapshot bytes are not: a set is ordered by its hashes, and the item 0 of a ``set[float]`` is
 restored as 0.0. The digest therefore ignores set order and treats whole floats as ints. It treats
 all NaNs as equal, because CPUs produce different ones. Dict order does count, although ``==``
 ignores it, because commands and views can see it and snapshots preserve it.

@@ -11,15 +11,17 @@ comparison with the type.
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
-from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar
+from itertools import repeat
+from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar, get_origin
 
 import msgspec
 from msgspec import DecodeError, Raw, ValidationError, inspect
 
 from wraft.core._pace import Pace
+from wraft.core._state_machine.copying import field_setter
 from wraft.core._state_machine.digest import types_in
 from wraft.core._state_machine.isolation import isolated
-from wraft.core._state_machine.values import is_flat
+from wraft.core._state_machine.values import has_fields, is_flat, is_hashable
 from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder, type_info
 
 T = TypeVar("T")
@@ -31,6 +33,8 @@ _decode_builtins: Final = MsgpackDecoder(Any).decode
 _decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 _decode_items: Final = msgspec.msgpack.Decoder(dict[Any, Raw] | list[Raw]).decode  # noqa: TID251 - checked
 
+_FEW: Final = 16
+"""A longer collection is compared by its encoding before Python visits its items."""
 _MAX_NAMED: Final = 4
 """The maximum number of fields named in an error."""
 
@@ -109,6 +113,31 @@ class _LargeDecoder(MsgpackDecoder[Any]):
 _decode_large: Final = _LargeDecoder(Any).decode_paced
 
 
+class _Key:
+    """A stored dict key that may be unhashable, since a frozen Struct is stored as a dict."""
+
+    def __init__(self, stored: Any) -> None:
+        self.stored = stored
+
+
+_decode_level: Final = msgspec.msgpack.Decoder(  # noqa: TID251 - see `_builtins_of`
+    dict[_Key, Raw] | list[Raw], dec_hook=lambda _, stored: _Key(stored)
+).decode
+
+
+def _builtins_of(data: bytes | Raw, pace: Pace) -> Any:
+    """Decode valid data whose depth was checked. Each unhashable key becomes a ``_Key``."""
+    with suppress(DecodeError):
+        return _decode_large(bytes(data), pace, is_shallow=True)
+    level = _decode_level(data)
+    if isinstance(level, list):
+        return [_builtins_of(item, pace) for item in level]
+    return {
+        key.stored if is_hashable(key.stored) else key: _builtins_of(item, pace)
+        for key, item in level.items()
+    }
+
+
 @cache
 def _is_immutable(kind: type) -> bool:
     return is_flat(kind, frozen=True)
@@ -125,6 +154,7 @@ class StateDecoder:
         self._name = kind.__name__
         self._version = version
         self._type = type_info(kind)
+        self._has_floats = inspect.FloatType in map(type, types_in(kind))
         self._decode: Callable[[bytes, Pace], Any] = isolated(
             kind, _LargeDecoder(kind).decode_paced
         )
@@ -145,13 +175,16 @@ class StateDecoder:
                 pass  # Reported below, with advice.
             else:
                 if _encode(state) != data:
-                    self.fit(_decode_large(data, pace, is_shallow=True), written_by, pace)
+                    stored = _builtins_of(data, pace)
+                    if not self._has_floats or _encode(_restore_ints(state, stored, pace)) != data:
+                        self.fit(stored, written_by, pace)
                 return state
         fitted = self.fit(_decode_large(data, pace), written_by, pace)
         try:
-            return self._decode(_encode(fitted), pace)
+            state = self._decode(_encode(fitted), pace)
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
+        return _restore_ints(state, fitted, pace) if self._has_floats else state
 
     def fit(self, stored: Any, written_by: int, pace: Pace | None = None) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.
@@ -196,6 +229,43 @@ class StateDecoder:
         return SchemaMismatch(f"{error}. {advice}. The stored data is unchanged")
 
 
+def _restore_ints(value: Any, stored: Any, pace: Pace) -> Any:
+    """Return a decoded value with the ints that msgspec has converted to floats.
+
+    Python accepts ``ttl: float = 900``. Without this, a member that has loaded a snapshot would
+    have 900.0, and the others 900. Dict keys and set items stay converted.
+    """
+    kind: Any = type(value)
+    pace.add()
+    if not isinstance(stored, dict | list | tuple):
+        return stored if kind is float and type(stored) is int else value
+    if len(stored) > _FEW and _encode_alike(value, stored, pace):
+        return value
+    if kind is dict and isinstance(stored, dict):
+        # Decoding may convert keys, or reorder those of a TypedDict, but never both.
+        keys = value if value.keys() == stored.keys() else stored
+        for key, stored_key in zip(value, keys, strict=False):
+            value[key] = _restore_ints(value[key], stored[stored_key], pace)
+    elif isinstance(value, list | tuple):
+        items = [*map(_restore_ints, value, stored, repeat(pace)), *value[len(stored) :]]
+        return getattr(kind, "_make", kind)(items)  # A NamedTuple has `_make`.
+    elif has_fields(kind):
+        info: Any = type_info(kind)
+        fields = fields_by_name(stored, info) or {}
+        for field in info.fields:
+            old = getattr(value, field.name, None)
+            if (new := _restore_ints(old, fields.get(field.encode_name), pace)) is not old:
+                field_setter(kind)(value, field.name, new)
+    return value
+
+
+def _encode_alike(value: object, stored: object, pace: Pace) -> bool:
+    pace.add_bytes(data := _encode(value))
+    with suppress(TypeError):  # It has a `_Key`.
+        return data == _encode(stored)
+    return False
+
+
 def has_same_fields(data: bytes, kind: Any) -> bool:
     """Whether decoding this value as ``kind`` would neither drop a field nor invent one."""
     return not any(_differences(_decode_builtins(data), type_info(kind)))
@@ -237,7 +307,8 @@ def _differences(
             if values is None:
                 continue
             is_sparse = isinstance(kind, inspect.TypedDictType) or (
-                isinstance(kind, inspect.StructType) and kind.cls.__struct_config__.omit_defaults
+                isinstance(kind, inspect.StructType)
+                and (get_origin(kind.cls) or kind.cls).__struct_config__.omit_defaults
             )
             missing = []
             for field in kind.fields:
@@ -297,7 +368,8 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
         return [(stored, one) for one in kind.types]
     if isinstance(stored, dict):
         if isinstance(kind, inspect.DictType):
-            return [*_each(stored, kind.key_type), *_each(stored.values(), kind.value_type)]
+            keys = (key.stored if isinstance(key, _Key) else key for key in stored)
+            return [*_each(keys, kind.key_type), *_each(stored.values(), kind.value_type)]
     elif isinstance(kind, inspect.CollectionType):
         return _each(stored, kind.item_type)
     elif isinstance(kind, inspect.TupleType):

@@ -13,7 +13,7 @@ import msgspec
 from wraft.cli.unstable.options import Command, Decorator, combine, hide_secrets, option
 from wraft.core import InvalidConfig, RaftError
 from wraft.core.interfaces import S_co
-from wraft.core.unstable import MAX_COUNT, printable
+from wraft.core.unstable import MAX_COUNT, check_no_token, printable
 from wraft.node._client.client import Client, Connector, connector
 from wraft.node._errors import ExitCode, NodeError, exit_code_of, name_of_error
 from wraft.node._service.control_socket import LocalConnector
@@ -77,6 +77,7 @@ class Subcommand(Command):
         shared = {name: own.pop(name) for name in Options.__struct_fields__ if name in own}
         as_json = shared["json"]
         try:
+            self._reject_tokens(ctx)
             return self._run(Options(**shared), **own)
         except (InvalidArgument, InvalidConfig) as error:
             return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
@@ -95,6 +96,15 @@ class Subcommand(Command):
             return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
         except KeyboardInterrupt:  # click would print an empty line.
             return 130
+
+    def _reject_tokens(self, ctx: click.Context) -> None:
+        """Options and paths appear in the output. Other arguments are data, such as for `put`."""
+        for parameter in self.params:
+            if parameter.name in {"token_file", "key_file"}:
+                continue  # `_read_secret` has better advice.
+            value = ctx.params.get(parameter.name or "")
+            if isinstance(parameter, click.Option) or isinstance(value, Path):
+                check_no_token(**{parameter.opts[0]: value})
 
 
 class Subcommands(click.Group):
@@ -237,7 +247,8 @@ def make_client(state: Callable[[], S_co], options: Options) -> Client[S_co]:
         )
     token = _token(options.token_file)
     with _errors_of_server():
-        return Client(state, server, token, timeout=options.timeout)
+        connector(server, ClientToken(token))  # The client's own error would not name the option.
+    return Client(state, server, token, timeout=options.timeout)
 
 
 @contextmanager

@@ -5,12 +5,14 @@ import secrets
 from collections.abc import Callable
 from functools import partial
 from math import inf
-from typing import Final
+from typing import Final, TypeVar
 
 from wraft.core import Config, RaftError
 from wraft.core.unstable import NOT_LEADER, Answer, Converter, Outcome, Proposals, Proposed, resolve
 from wraft.node._service.messages import Answers, Applied, LeaderChanged, Propose, Welcome, encode
 from wraft.node._service.rights import session_name
+
+T = TypeVar("T")
 
 _CONFIG: Final = Config()
 """The members' limits, assuming that they use the defaults."""
@@ -56,12 +58,27 @@ class Batches:
         request = self._proposals.add(
             command, self._loop.time(), timeout, partial(resolve, answered)
         )
+        return await self._wait(answered, request)
+
+    async def propose_many(
+        self,
+        commands: list[bytes],
+        timeout: float,  # noqa: ASYNC109 - as above
+    ) -> list[Outcome]:
+        """Propose encoded commands as one batch. Fails like `Node.propose_many`."""
+        answered: asyncio.Future[list[Outcome] | RaftError] = self._loop.create_future()
+        requests = self._proposals.add_many(
+            commands, self._loop.time(), timeout, partial(resolve, answered)
+        )
+        return await self._wait(answered, *requests)
+
+    async def _wait(self, answered: asyncio.Future[T | RaftError], *requests: int) -> T:
         self._flush_soon()
         self._set_timer()
         try:
             outcome = await answered
         except asyncio.CancelledError:
-            self._proposals.forget(request)
+            self._proposals.forget(*requests)
             raise
         if isinstance(outcome, RaftError):
             raise outcome

@@ -10,6 +10,7 @@ from collections.abc import (
     AsyncIterator,
     Callable,
     Coroutine,
+    Iterable,
     Iterator,
     Sequence,
 )
@@ -23,7 +24,7 @@ from typing import Any, Final, Generic, Protocol, Self, TypeVar, overload
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.core import Call, NoLeader, OutcomeUnknown, Stopped, errors
+from wraft.core import Call, NoLeader, OutcomeUnknown, RaftError, Stopped, errors
 from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
@@ -31,10 +32,13 @@ from wraft.core.unstable import (
     Converter,
     Latch,
     NodeThread,
+    Outcome,
     QueryOf,
     active_gevent,
     app_name_of,
     call_cancellable,
+    check_no_token,
+    check_number,
     command_failure,
     releases_of,
     resolve,
@@ -107,6 +111,8 @@ class Client(Generic[S_co]):
 
     In synchronous code, use `client.blocking()`. The client then connects on the first call, and
     reconnects in each forked process. Use `with client` to connect and disconnect explicitly.
+    A missing or malformed address or token is reported only on connecting, so a module that creates
+    a client can be imported without them.
 
     The client talks to one member at a time and learns the addresses of the others. It fails over
     if its member stops, is silent for about 2 seconds, has no leader, cannot reach the leader, or
@@ -125,7 +131,6 @@ class Client(Generic[S_co]):
     :param data_directory: connect to the local member in this directory instead of to `server`
     :param timeout: the timeout of each call and of the first connection, in seconds. For a large
         response, it applies to each page
-    :raises ValueError: the address or the token is malformed
     :raises InvalidState: `state` is not the class of a State
     """
 
@@ -143,6 +148,7 @@ class Client(Generic[S_co]):
     _check_timeout = _CHECK_TIMEOUT[0]
     _cluster = ("", 0)
     """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
+    _config_error = ""
     _search_at = 0.0
     _refusal = ""
     """Why the client rejected a member of another cluster. Cleared when it reaches its own."""
@@ -162,13 +168,11 @@ class Client(Generic[S_co]):
             )
         blank = self._blank = state()
         self._codec, self._app = Codec(blank), app_name_of(blank)
-        self._connector: Connector
-        if data_directory is not None and server is None:
-            self._connector = LocalConnector(data_directory)
-        elif data_directory is None and server is not None and token is not None:
-            self._connector = connector(server, ClientToken(token), fail_fast=True)
-        else:
-            raise ValueError("give either server and token, or data_directory")
+        check_number("timeout", timeout)
+        try:
+            self._connector = _connector_of(server, token, data_directory)
+        except ValueError as error:
+            self._config_error = str(error)
         self._timeout = timeout
         self._starting: dict[int, threading.Lock] = {}
         """One per process, because a lock that is held during a fork stays locked in the child."""
@@ -183,7 +187,10 @@ class Client(Generic[S_co]):
 
         :raises NotConnected: no member was reached in time
         :raises ClientRejected: the members rejected the token, or run a different State
+        :raises InvalidConfig: the address or the token is missing or malformed
         """
+        if self._config_error:
+            raise errors.InvalidConfig(self._config_error)
         loop = asyncio.get_running_loop()
         if self._process not in {0, os.getpid()}:
             self._inherited |= asyncio.all_tasks(self._thread.loop)
@@ -281,12 +288,38 @@ class Client(Generic[S_co]):
         try:
             outcome = await self._batches.propose(data, self._timeout)
         except (NoLeader, OutcomeUnknown) as error:
-            if self._is_served:
-                raise
-            raise type(error)(f"{error}; no member is connected: {self._error}") from None
-        if outcome.status == FAILED and outcome.data.startswith(_DENIED):
-            raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
+            raise self._explained(error) from None
+        _check_permission(outcome)
         return self._codec.decode_outcome(outcome, command)
+
+    @overload
+    async def propose_many(self, commands: Iterable[Call[S_co, T]], /) -> list[T | RaftError]: ...
+    @overload
+    async def propose_many(
+        self: _OfApplyState[C, T], commands: Iterable[C], /
+    ) -> list[T | RaftError]: ...
+    async def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
+        """Apply commands in order, and return a result or an error for each.
+
+        No other proposal comes in between, but they are not a transaction: see `Node.propose_many`.
+
+        :raises PermissionDenied: the token does not allow it; nothing was proposed
+        """
+        self._require_running()
+        commands = tuple(commands)
+        data = [self._codec.encode_command(command) for command in commands]
+        try:
+            outcomes = await self._batches.propose_many(data, self._timeout)
+        except (NoLeader, OutcomeUnknown) as error:
+            raise self._explained(error) from None
+        if outcomes:
+            _check_permission(outcomes[0])
+        return [*map(self._codec.result_or_error, outcomes, commands)]
+
+    def _explained(self, error: RaftError) -> RaftError:
+        if self._is_served:
+            return error
+        return type(error)(f"{error}; no member is connected: {self._error}")
 
     # --- queries ----------------------------------------------------------------------------------
 
@@ -416,7 +449,7 @@ class Client(Generic[S_co]):
         if getattr(error, "has_token_ended", False):  # Only this rejection is authenticated.
             self._halt(str(error))
 
-    def _fail_connect(self, error: NotConnected) -> None:
+    def _fail_connect(self, error: NotConnected | ClientRejected) -> None:
         """Fail the initial connection attempt."""
         if not self._welcomed.done():
             self._welcomed.set_exception(error)
@@ -494,7 +527,7 @@ class Client(Generic[S_co]):
                 except (TimeoutError, NoLeader):
                     if self._answers == answers:
                         self._reconnection.leave("it gets no answers from its leader")
-                except errors.RaftError:
+                except RaftError:
                     pass  # A rejection says nothing about the leader.
                 self._check_timeout = min(max(shortest, 2 * (clock() - started)), longest)
 
@@ -522,6 +555,17 @@ class BlockingClient(Generic[S_co]):
     def propose(self, command: Any, /) -> Any:
         """See `Client.propose`."""
         return self.call(lambda: self._client.propose(command))
+
+    @overload
+    def propose_many(self, commands: Iterable[Call[S_co, T]], /) -> list[T | RaftError]: ...
+    @overload
+    def propose_many(
+        self: _OfApplyState[C, T], commands: Iterable[C], /
+    ) -> list[T | RaftError]: ...
+    def propose_many(self, commands: Iterable[Any], /) -> list[Any]:
+        """See `Client.propose_many`."""
+        batch = tuple(commands)  # In the caller's thread: a generator may query Django's database.
+        return self.call(lambda: self._client.propose_many(batch))
 
     def read(self, query: QueryOf[S_co, T], /) -> T:
         """See `Client.read`."""
@@ -552,6 +596,11 @@ class BlockingClient(Generic[S_co]):
         return self._client._call(start)  # noqa: SLF001 - the same module
 
 
+def _check_permission(outcome: Outcome) -> None:
+    if outcome.status == FAILED and outcome.data.startswith(_DENIED):
+        raise PermissionDenied(outcome.data.removeprefix(_DENIED).decode(errors="replace"))
+
+
 def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
     """Return why a client of `cluster` must not use this member's cluster, or None if it may."""
     # A recovered cluster keeps the first part of its id, and its clients.
@@ -566,6 +615,19 @@ def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
             "stop that member, and delete its data"
         )
     return None
+
+
+def _connector_of(
+    server: str | Sequence[str] | None,
+    token: str | None,
+    data_directory: str | os.PathLike[str] | None,
+) -> Connector:
+    check_no_token(server=server, data_directory=data_directory)
+    if data_directory is not None and server is None:
+        return LocalConnector(data_directory)
+    if data_directory is None and server is not None and token is not None:
+        return connector(server, ClientToken(token), fail_fast=True)
+    raise ValueError("give either server and token, or data_directory")
 
 
 def connector(
@@ -660,7 +722,7 @@ class PendingQueries:
         """No member is connected."""
         self._is_connected = False
 
-    def fail_all(self, error: Callable[[], errors.RaftError]) -> None:
+    def fail_all(self, error: Callable[[], RaftError]) -> None:
         for pending in self._pending.values():
             if not pending.answered.done():
                 pending.answered.set_exception(error())
@@ -683,7 +745,7 @@ class PendingQueries:
         elif answer.refusal:
             pending.answered.set_exception(command_failure(answer.refusal))
         else:
-            error = _ERRORS.get(answer.error, errors.RaftError)
+            error = _ERRORS.get(answer.error, RaftError)
             pending.answered.set_exception(error(answer.message))
 
     def on_page(self, page: Page) -> None:

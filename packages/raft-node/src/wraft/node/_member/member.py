@@ -13,7 +13,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from wraft.core import Config, Environment, InvalidConfig, Node, NodeId, Status, Storage, Transport
 from wraft.core.errors import InvalidState, Removed
@@ -25,6 +25,7 @@ from wraft.core.unstable import (
     ReleaseError,
     check_flag,
     check_methods,
+    check_no_token,
     check_node_id,
     check_number,
     check_releasable,
@@ -153,6 +154,7 @@ class Member(Generic[S_co]):
             introducer_token_file=introducer_token_file,
             keeper=keeper,
         )
+        check_no_token(data_directory=data_directory, node_id=node_id, **asdict(network))
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)

@@ -10,6 +10,8 @@ from typing import Annotated, Final
 
 import msgspec
 
+from wraft.transport.common._redaction import safe_repr
+
 NAME: Final = "[a-z0-9][a-z0-9-]{0,31}"
 NAME_DESCRIPTION: Final = "1 to 32 of a-z, 0-9 and '-', starting with a letter or a digit"
 MEMBER_ID: Final = f"(?:[0-9a-f]{{16}}|{NAME}-[0-9a-f]{{8}})"
@@ -44,5 +46,5 @@ def new_member_id(name: str = "") -> str:
     if not name:
         return secrets.token_hex(8)
     if not is_member_name(name):
-        raise ValueError(f"the name is {name!r}, but must be {NAME_DESCRIPTION}")
+        raise ValueError(f"the name is {safe_repr(name)}, but must be {NAME_DESCRIPTION}")
     return f"{name}-{secrets.token_hex(4)}"

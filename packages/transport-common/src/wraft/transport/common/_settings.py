@@ -6,6 +6,8 @@ from typing import Annotated
 
 import msgspec
 
+from wraft.transport.common._redaction import safe_repr
+
 Text = Annotated[str, msgspec.Meta(max_length=2048)]
 _ICE_URL = re.compile(
     r"(stun|turn)s?:(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::(\d{1,5}))?(\?transport=(?:udp|tcp))?",
@@ -59,4 +61,6 @@ class ConnectionSettings(msgspec.Struct, frozen=True, kw_only=True):
             if not (is_number and (0 < value < math.inf or (may_be_zero and value == 0))):
                 kind = "whole" if is_bytes else "finite"
                 least = "0 or more" if may_be_zero else "above 0"
-                raise ValueError(f"{name} is {value!r}, but must be a {kind} number {least}")
+                raise ValueError(
+                    f"{name} is {safe_repr(value)}, but must be a {kind} number {least}"
+                )

@@ -46,6 +46,7 @@ from wraft.transport.common import (
     PeerLost,
     SupersededBy,
 )
+from wraft.transport.common.unstable import safe_repr
 from wraft.transport.common.unstable.dialing import retry_delay
 from wraft.transport.common.unstable.peer_protocol import Liveness, Verdict
 from wraft.transport.common.unstable.time_share import LeakyBucket
@@ -109,7 +110,9 @@ def check_addresses(urls: Iterable[str]) -> None:
     """:raises ValueError: one of the URLs is not a valid keeper address"""
     for url in urls:
         if not is_keeper_address(url):
-            raise ValueError(f"urls has {url!r}, not a URL that starts with wss:// or ws://")
+            raise ValueError(
+                f"urls has {safe_repr(url)}, not a URL that starts with wss:// or ws://"
+            )
 
 
 def room_url(url: str, public_key: bytes) -> str:

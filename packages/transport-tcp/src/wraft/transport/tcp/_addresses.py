@@ -15,7 +15,7 @@ from typing import Annotated, Final, NamedTuple
 import msgspec
 
 from wraft.transport.common import JsonDecoder
-from wraft.transport.common.unstable import MAX_COUNT, MemberId
+from wraft.transport.common.unstable import MAX_COUNT, MemberId, safe_repr
 
 _MAX_LENGTH: Final = 300
 """Characters of an address. A host name has at most 253."""
@@ -52,7 +52,9 @@ def parse_address(text: str, *, listen: bool = False) -> Address:
         or any(character.isspace() or character in "/@[]" for character in host)
         or not _is_name(host)
     ):
-        raise ValueError(f"{text!r} is not an address like db1.example:7400 or [2001:db8::1]:7400")
+        raise ValueError(
+            f"{safe_repr(text)} is not an address like db1.example:7400 or [2001:db8::1]:7400"
+        )
     return Address(host, int(port))
 
 

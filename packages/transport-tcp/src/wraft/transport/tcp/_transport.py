@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from wraft.transport.common import ConnectionSettings, PeerStats
+from wraft.transport.common.unstable import safe_repr
 from wraft.transport.common.unstable.member_transport import MemberTransport
 from wraft.transport.tcp._addresses import Address, OwnAddresses, parse_address, parse_addresses
 from wraft.transport.tcp._certificates import Keyring
@@ -54,7 +55,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         settings: ConnectionSettings | None = None,
     ) -> None:
         if settings is not None and not isinstance(settings, ConnectionSettings):
-            raise TypeError(f"settings is {settings!r}, but must be a ConnectionSettings")
+            raise TypeError(f"settings is {safe_repr(settings)}, but must be a ConnectionSettings")
         self._settings = settings or ConnectionSettings()
         self._keyring = Keyring(cluster_key)
         super().__init__(self._keyring.newest, on_event, self._settings.max_payload)

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
 
 from wraft.transport.common import ConnectionSettings, PeerStats
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.unstable import IceServer, safe_repr
 from wraft.transport.common.unstable.member_transport import MemberTransport
 from wraft.transport.webrtc._events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc._mesh.mesh import Mesh
@@ -61,11 +61,11 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
             raise ValueError("introducers is empty, but must have an address")
         for address in self._introducers:
             if not is_introducer_address(address):
-                raise ValueError(f"introducers has {address!r}, not {ADDRESS_DESCRIPTION}")
+                raise ValueError(f"introducers has {safe_repr(address)}, not {ADDRESS_DESCRIPTION}")
         for server in ice_servers:
             _check_ice_server(server)
         if settings is not None and not isinstance(settings, ConnectionSettings):
-            raise TypeError(f"settings is {settings!r}, but must be a ConnectionSettings")
+            raise TypeError(f"settings is {safe_repr(settings)}, but must be a ConnectionSettings")
         self._settings = settings or ConnectionSettings()
         super().__init__(cluster_key, on_event, self._settings.max_payload)
         self._ice_servers = tuple(ice_servers)
@@ -221,10 +221,10 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC):
 
 def _check_ice_server(server: IceServer) -> None:
     if not isinstance(server, IceServer):
-        raise TypeError(f"ice_servers has {server!r}, but must have IceServer objects")
+        raise TypeError(f"ice_servers has {safe_repr(server)}, but must have IceServer objects")
     urls = server.urls if isinstance(server.urls, list | tuple) else [server.urls]
     if not urls or not all(_ICE_URL.match(str(url)) for url in urls):
-        raise ValueError(f"ice_servers has {urls!r}, but must have URLs like stun:host")
+        raise ValueError(f"ice_servers has {safe_repr(urls)}, but must have URLs like stun:host")
 
 
 # ------------------------------------------------------------------------------------------- tokens

@@ -30,4 +30,5 @@ from wraft.transport.common._member_id import (
     is_member_name,
     name_of,
 )
+from wraft.transport.common._redaction import safe_repr
 from wraft.transport.common._settings import IceServer, ice_url_kind

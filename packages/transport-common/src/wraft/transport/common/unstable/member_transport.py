@@ -8,6 +8,7 @@ from typing import Final, Generic, TypeVar
 from wraft.transport.common._cluster_key import key_bytes
 from wraft.transport.common._events import Callbacks
 from wraft.transport.common._member_id import is_member_id
+from wraft.transport.common._redaction import safe_repr
 from wraft.transport.common.unstable.fencing import IncarnationHistory
 from wraft.transport.common.unstable.peer_protocol import PeerProtocol
 
@@ -33,7 +34,7 @@ class MemberTransport(Generic[MeshT, EventT]):
     ) -> None:
         key_bytes(cluster_key)  # raises if it is malformed
         if on_event is not None and not callable(on_event):
-            raise TypeError(f"on_event is {on_event!r}, but must be a function")
+            raise TypeError(f"on_event is {safe_repr(on_event)}, but must be a function")
         self._cluster_key = cluster_key
         self._on_event = on_event or (lambda _: None)
         self._mesh: MeshT | None = None
@@ -58,9 +59,11 @@ class MemberTransport(Generic[MeshT, EventT]):
         :raises ValueError: the number is below 1, or a nonce is malformed.
         """
         if number < 1:
-            raise ValueError(f"number is {number!r}, but must be at least 1")
+            raise ValueError(f"number is {safe_repr(number)}, but must be at least 1")
         if not nonces or not all(map(_NONCE.fullmatch, nonces)):
-            raise ValueError(f"nonces is {nonces!r}, but must have 16 hexadecimal digits each")
+            raise ValueError(
+                f"nonces is {safe_repr(nonces)}, but must have 16 hexadecimal digits each"
+            )
         self._history = IncarnationHistory(number, nonces)
         self._superseded = superseded
 
@@ -77,8 +80,9 @@ class MemberTransport(Generic[MeshT, EventT]):
         """
         if not is_member_id(node_id):
             raise ValueError(
-                f"node_id is {node_id!r}, but must have 16 lower-case hexadecimal digits, or be a "
-                "name, '-' and 8 of them"
+                f"node_id is {safe_repr(node_id)}, but must have 16 lower-case hexadecimal digits, "
+                "or be a name, '-' and 8 of them. Create one with secrets.token_hex(8) for each "
+                "new storage, and keep it for as long as that storage"
             )
         if self._mesh is not None:
             raise RuntimeError("a transport can be started only once: create a new one")

@@ -13,7 +13,7 @@ from urllib.parse import parse_qs, quote, unquote, urlsplit
 
 import msgspec
 
-from wraft.transport.common.unstable import IceServer
+from wraft.transport.common.unstable import IceServer, safe_repr
 
 _ADDRESS = re.compile(r"(wss?|mqtts?)://[^\s/#]+[^\s#]*")
 ADDRESS_DESCRIPTION = "a URL that starts with wss:// or ws://, or mqtts:// for an MQTT broker"
@@ -109,12 +109,12 @@ def parse_broker_address(address: str) -> BrokerAddress:
     """
     parts = urlsplit(address)
     if parts.scheme not in _SCHEMES or not parts.hostname:
-        raise ValueError(f"{address!r} is not an address like mqtts://broker.example/mqtt")
+        raise ValueError(f"{safe_repr(address)} is not an address like mqtts://broker.example/mqtt")
     scheme, port = _SCHEMES[parts.scheme]
     parameters = parse_qs(parts.query)
     prefix = parameters.get("prefix", [""])[0]
     if {"+", "#"} & set(prefix):
-        raise ValueError(f"the prefix {prefix!r} must not contain a wildcard")
+        raise ValueError(f"the prefix {safe_repr(prefix)} must not contain a wildcard")
     return BrokerAddress(
         host=parts.hostname,
         port=parts.port or port,
