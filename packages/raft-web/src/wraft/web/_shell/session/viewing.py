@@ -251,10 +251,10 @@ class ViewerRoom(BaseRoom):
         return False
 
     def invite(self) -> None:
-        self._refuse()
+        self.show_refusal(self._refusal)
 
     def open_menu(self) -> None:
-        self._refuse()
+        self.show_refusal(self._refusal)
 
     def show_refusal(self, message: str) -> None:
         self._document.messages.dismiss(message)
