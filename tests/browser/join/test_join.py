@@ -169,6 +169,15 @@ def failure(page: Page, call: str) -> str:
     return str(python(page, code))
 
 
+@pytest.mark.nightly
+def test_a_page_without_a_bar_opens_the_menu(guide: str, open_page: Open) -> None:
+    ann = open_page(guide)
+    expect(ann.locator("#status")).to_contain_text("Saved on this device")
+    python(ann, "room.open_menu()")
+    ann.get_by_test_id("close-menu").click()
+    expect(ann.get_by_role("dialog")).to_have_count(0)
+
+
 def test_the_guide_s_page_shares_a_room_without_a_bar(
     guide: str, open_page: Open, introducer: IntroducerProcess
 ) -> None:
