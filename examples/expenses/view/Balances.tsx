@@ -17,7 +17,7 @@ export default function Balances({ room }: { room: Room }) {
       <Stack role="list">
         {Object.entries(balances).map(([person, cents]) => (
           <Group key={person} role="listitem" gap="sm" wrap="nowrap">
-            <Avatar name={nameOf(person)} color="initials" aria-hidden />
+            <Avatar name={nameOf(person)} color="blue" aria-hidden />
             <Text fw={500} flex={1} truncate>{nameOf(person)}</Text>
             <Text fw={600} c={cents < 0 ? "var(--mantine-color-error)" : undefined}>{describe(cents)}</Text>
           </Group>

@@ -14,7 +14,7 @@ export function Expenses({ room }: { room: Room }) {
       <Stack role="list">
         {newestFirst.map(([id, { title, cents, payer }]) => (
           <Group key={id} role="listitem" gap="sm" wrap="nowrap">
-            <Avatar name={nameOf(payer)} color="initials" aria-hidden />
+            <Avatar name={nameOf(payer)} color="blue" aria-hidden />
             <Box flex={1} miw={0}>
               <Text fw={500} truncate>{title}</Text>
               <Text size="sm" c="dimmed" truncate>Paid by {nameOf(payer)}</Text>

@@ -93,7 +93,7 @@ def test_friends_split_costs_and_one_deletes_hers_on_a_second_device(
     expect(amount).to_have_accessible_description("Enter an amount such as 12.50.")
     expect(amount).to_have_value("a lot")
     ann.picture("refused")
-    assert ann.by_id("message").count() == 0
+    assert ann.by_id("message").is_hidden()
     ann.pay("Groceries", "40.01")
     expect(ann.page.locator("header [role=status]")).to_contain_text("Saved on a server")
 
@@ -126,6 +126,9 @@ def test_friends_split_costs_and_one_deletes_hers_on_a_second_device(
         ann.reload()
         expect(ann.rows).to_contain_text(["Ferry tickets"])
         ann.picture("opening")
+        ann.pay("Coffee", "3")
+    expect(ben.rows).to_contain_text(["owes €7.50", "gets back €7.50"])
+    expect(amount).to_have_value("")
     assert problems == []
     assert ann.errors + ben.errors + second.errors == []
 
