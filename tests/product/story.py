@@ -466,6 +466,7 @@ class Story:
     async def _reload_all(self) -> None:
         """Load the corrected site, because nothing makes a careless page update automatically."""
         for person in self.people.values():
+            await person.look()  # A reload removes the messages.
             await person.do_reload(0)
         for device, _ in self._viewers:
             await device.reload()

@@ -292,7 +292,6 @@ class MemberRoom(BaseRoom):
     def show_refusal(self, message: str) -> None:
         self._refusal = message or "This is not possible now."
         self._document.messages.show(self._refusal, "note")
-        self._document.postpone_update()
 
     @property
     def me(self) -> Person:

@@ -10,7 +10,6 @@ import asyncio
 import json
 import logging
 import re
-import time
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal
@@ -20,7 +19,7 @@ from wraft.core.errors import StorageInUse
 from wraft.web._shell.page.urls import PageAddress
 from wraft.web._shell.storage.storage_manager import StorageManager
 from wraft.web._shell.ui.errors import ErrorScreen, Update, error_screen
-from wraft.web._shell.ui.messages import BRIEF, ConfirmDialog, MessageBar, error_text
+from wraft.web._shell.ui.messages import ConfirmDialog, MessageBar, error_text
 from wraft.web._view.rendering import Root
 
 if TYPE_CHECKING:
@@ -69,7 +68,6 @@ class Document:
         self._was_active = getattr(getattr(navigator, "userActivation", None), "hasBeenActive", 0)
         self._dom = window.document
         self._screens = screens
-        self._no_update_until = 0.0
         self._title = self.title
         self._tasks: set[asyncio.Task[None]] = set()
         self._roots: dict[Region, Root] = {}
@@ -224,13 +222,9 @@ class Document:
         """Whether the browser can connect to other devices. Otherwise it reaches only keepers."""
         return bool(getattr(self.window, "RTCPeerConnection", None))
 
-    def postpone_update(self) -> None:
-        """Give the user time to read a message, which a reload would remove."""
-        self._no_update_until = time.monotonic() + BRIEF
-
     def request_update(self, *, lacks_release: bool) -> None:
         """Reload the page as soon as the host has another version. Call it at each poll."""
-        if self._screens is not None and time.monotonic() >= self._no_update_until:
+        if self._screens is not None:
             outcome = self._screens.requestUpdate(lacks_release)
             # An earlier check says nothing about a release that is needed only later.
             self.update = outcome if lacks_release else "checking"
