@@ -10,7 +10,7 @@ from pydantic import BaseModel
 from wraft.core import Context, command
 from wraft.core._state_machine.introspection import serializer_of
 from wraft.core.errors import InvalidState
-from wraft.testing import Replica
+from wraft.testing import Replica, check_state
 
 T = TypeVar("T")
 
@@ -125,3 +125,16 @@ def test_a_pydantic_model_is_not_a_state() -> None:
             def add(self, context: Context) -> None: ...
 
     assert "Counter is a pydantic model" in str(raised.value.__cause__ or raised.value)
+
+
+class Lease(Struct):
+    ttl: float = 0
+
+    @command
+    def renew(self, context: Context, ttl: float = 900) -> float:
+        self.ttl += ttl
+        return ttl
+
+
+def test_the_checks_accept_an_int_as_a_float_result() -> None:
+    check_state(Lease, Lease.renew(), Lease.renew())

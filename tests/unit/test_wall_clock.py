@@ -19,6 +19,7 @@ ALLOWED = {
     "node/_member/member.py": "passes it to its node",
     "node/testing.py": "puts it forward for the timers of a test",
     "node/_process/log.py": "the time in log lines",
+    "transport/keeper/_quiet.py": "notices a device's sleep; a jump only causes a heartbeat",
     "web/_shell/ui/document.py": "shows the time of a daily version",
     "web/_shell/model/presence.py": "the order of announcements, also over a reload",
     "web/_shell/hosts/app_host.py": "when a list was last used",

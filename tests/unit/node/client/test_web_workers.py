@@ -90,3 +90,21 @@ def test_a_token_does_not_become_the_name_of_a_file(
 ) -> None:
     assert main(["new", "--out", str(tmp_path / TOKEN)]) == 2
     assert SECRET not in "".join(capsys.readouterr())
+
+
+@pytest.mark.parametrize(
+    "words", ["members add --data db", "transfer --data db", "web bundle", "introducer --host"]
+)
+def test_a_token_is_not_taken_for_a_name(words: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main([*words.split(), TOKEN]) == 2
+    output = "".join(capsys.readouterr())
+    assert "client token" in output
+    assert SECRET not in output
+
+
+def test_a_cluster_with_a_large_state_shuts_down_cleanly(
+    blocking_raft_cluster: Callable[..., BlockingLocalCluster[Store]],
+) -> None:
+    store = blocking_raft_cluster(size=1, state=Store).client().blocking()
+    for number in range(10):
+        store.propose(Store.put(str(number), "x" * 200_000))

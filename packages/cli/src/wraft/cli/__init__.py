@@ -3,6 +3,7 @@
 import gc
 import io
 import os
+import re
 import sys
 from collections.abc import Sequence
 from importlib.util import find_spec
@@ -37,6 +38,8 @@ class Lazy(click.Command):
             suffix = "" if package in {"node", "coordination"} else f"[{package}]"
             advice = f"install wraft{suffix}, see docs/how_to/install.md"
             raise click.UsageError(f"`wraft {info_name}` needs wraft-{package}: {advice}")
+        if info_name in GROUPS["web"] and any(map(_TOKEN.search, args[0])):
+            raise click.UsageError(f"`wraft {info_name}` takes no client token")
         command = self.load()
         if not gc.isenabled():  # See `main`.
             gc.freeze()
@@ -85,6 +88,8 @@ GROUPS: Final = {
 """All subcommands, under the headings of `--help`."""
 
 COMMANDS: Final = {name: command for group in GROUPS.values() for name, command in group.items()}
+
+_TOKEN: Final = re.compile(r"wraft_[0-9a-f_]{20}")
 
 _NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "restore", "introducer"})
 """These need signals, Unix sockets or Unix users."""

@@ -828,9 +828,11 @@ class Driver:
             self.quota.check()
 
     def _keep_alive(self) -> None:
+        if self.error is not None:  # The state of a stopped member can still be checked or copied.
+            return
         self.machine.applying[1] += 1
         now = self.clock()
-        if now >= self.raft.now + self._config.heartbeat_interval and self.error is None:
+        if now >= self.raft.now + self._config.heartbeat_interval:
             self._outbox.send_when_durable(busy.keep_alive(self.raft, now))
 
     def _apply_until_digest(self, out: Output) -> Sequence[Entry]:

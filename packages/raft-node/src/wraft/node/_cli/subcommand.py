@@ -58,6 +58,12 @@ class Options(msgspec.Struct, frozen=True):
     timeout: float = REQUEST_TIMEOUT
 
 
+_MAY_HAVE_TOKEN: Final = frozenset(
+    {"token_file", "key_file", "token_id", "value", "command", "command_json", "arguments"}
+)
+"""The first three have their own advice. The others are the user's data."""
+
+
 class Subcommand(Command):
     """Calls its function with `Options` and its other parameters, and turns errors into exit codes.
 
@@ -98,13 +104,10 @@ class Subcommand(Command):
             return 130
 
     def _reject_tokens(self, ctx: click.Context) -> None:
-        """Options and paths appear in the output. Other arguments are data, such as for `put`."""
+        """Options, paths and ids appear in the output and in the members' logs."""
         for parameter in self.params:
-            if parameter.name in {"token_file", "key_file"}:
-                continue  # `_read_secret` has better advice.
-            value = ctx.params.get(parameter.name or "")
-            if isinstance(parameter, click.Option) or isinstance(value, Path):
-                check_no_token(**{parameter.opts[0]: value})
+            if parameter.name and parameter.name not in _MAY_HAVE_TOKEN:
+                check_no_token(**{parameter.opts[0]: ctx.params.get(parameter.name)})
 
 
 class Subcommands(click.Group):

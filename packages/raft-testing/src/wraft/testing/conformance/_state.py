@@ -102,7 +102,9 @@ class StateConformance:
                     f"the result of {command!r} does not have the annotated type: {error}"
                 ) from error
             assert decoded == result, f"{result!r} was decoded as {decoded!r}"
-            assert type(decoded) is type(result), f"{result!r} was decoded as {decoded!r}"
+            given, arrived = type(result), type(decoded)
+            is_same_type = arrived is given or (given, arrived) == (int, float)
+            assert is_same_type, f"{result!r} was decoded as {decoded!r}"
 
     # --- apply ------------------------------------------------------------------------------------
 
