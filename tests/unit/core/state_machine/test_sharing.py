@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from msgspec import Struct
 
-from wraft.core import Context, Refused, command
+from wraft.core import CommandFailed, Context, Refused, command
 from wraft.core._state_machine import sharing
 from wraft.core.errors import InvalidState, NondeterminismError
 from wraft.testing import Replica, check_state
@@ -57,6 +57,12 @@ class Lists(Struct):
         if not item:
             raise Refused("It is empty.")
         return self.lists["home"]
+
+    @command
+    def move(self, context: Context, source: str, giver: str, taker: str) -> None:
+        self.lists[giver] = SOURCES[source]()
+        self.lists[taker] = SOURCES[source]()
+        self.lists[taker].append(self.lists[giver].pop())
 
     @command
     def reset(self, context: Context) -> None:
@@ -113,6 +119,18 @@ def test_a_refused_or_nested_change_does_not_stay_in_a_stored_global() -> None:
     replica.propose(Lists.reset())
     assert_has_eggs_once(replica)
     assert DEFAULTS == NESTED["home"] == ["milk"]
+
+
+@pytest.mark.parametrize("source", FOUND)
+@pytest.mark.parametrize("names", [("x", "y"), ("home", "y"), ("home", "a")])
+def test_a_command_that_stores_a_global_twice_fails(source: str, names: tuple[str, str]) -> None:
+    start_many(replica := member())
+    before = repr(replica.state)
+    with pytest.raises(CommandFailed, match=r"move stores .* two places.*deepcopy"):
+        replica.propose(Lists.move(source, *names))
+    assert (repr(replica.state), SOURCES[source]()) == (before, ["milk"])
+    replica.propose(Lists.add("eggs"))
+    assert_has_eggs_once(replica)
 
 
 def test_a_global_is_found_anywhere_in_the_state() -> None:

@@ -37,7 +37,7 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )
     starts = keepers.term_starts(raft, item.index)
-    raft.set_snapshot(Snapshot(item.index, term, position, configuration, item.data, starts))
+    raft.snapshot = Snapshot(item.index, term, position, configuration, item.data, starts)
     raft.encoded_snapshot = None
     base = thrifty.limit_compaction(raft, _last_to_compact(raft, item))
     if base > raft.log.base_index:

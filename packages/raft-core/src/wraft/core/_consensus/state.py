@@ -61,11 +61,6 @@ from wraft.core._wire.messages import (
 from wraft.core.errors import InvariantBroken
 
 
-def _pause_allowance(snapshot: Snapshot | None) -> float:
-    """Return 0.25 s per 8 MiB. A garbage collection can take half that, at any moment."""
-    return 0.0 if snapshot is None else 0.25 * (len(snapshot.data) // (8 * 2**20))
-
-
 class RaftState:
     """The state of one member. Outside of ``consensus`` its attributes are read-only.
 
@@ -156,7 +151,7 @@ class RaftState:
         self.log = Log(
             restored.entries, base_index=restored.base_index, base_term=restored.base_term
         )
-        self.pause_allowance = _pause_allowance(restored.snapshot)
+        self.pause_allowance = 0.0
         """How much longer a leader and its followers wait for each other with a large state."""
         self.snapshot: Snapshot | None = restored.snapshot
         self.survivor = restored.incarnation.survivor
@@ -399,7 +394,9 @@ class RaftState:
 
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
-        return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
+        # A paused member does not notice that a write has completed.
+        timeout = self.config.storage_timeout + self.pause_allowance
+        return self.pending_writes.is_stalled(self.now, timeout)
 
     def unapplied_bytes(self) -> int:
         """Return the total size of the unapplied entries, which a leader limits."""
@@ -427,17 +424,13 @@ class RaftState:
         self.pending_writes.truncate(index)
         self.truncate_configurations(index)
 
-    def set_snapshot(self, snapshot: Snapshot) -> None:
-        self.snapshot = snapshot
-        self.pause_allowance = _pause_allowance(snapshot)
-
     def install(self, snapshot: Snapshot) -> None:
         """Replace the whole log with a leader's snapshot.
 
         The log either ends before the snapshot or conflicts with it, so no committed entry is lost.
         """
         self.log.reset(snapshot.index, snapshot.term)
-        self.set_snapshot(snapshot)
+        self.snapshot = snapshot
         self.encoded_snapshot = None
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index

@@ -9,6 +9,7 @@ from wraft.core._consensus.effects import Applied, ApplyFailed, Input, UpgradeOf
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.pauses import Pauses
 from wraft.core._driver.proposals import Proposals
 from wraft.core._driver.remote_clients import RemoteClients
 from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS, Throttle
@@ -41,6 +42,7 @@ class Applier(Struct, frozen=True):
     clients: RemoteClients
     compaction: Compaction
     throttle: Throttle
+    pauses: Pauses
     clock: Callable[[], float]
     put: Callable[[Input], None]
     """Queues an input for the next step: results for other members, or a proposal to retry."""
@@ -50,11 +52,13 @@ class Applier(Struct, frozen=True):
         machine = self.machine
         machine.error = machine.replay_error = None
         machine.stuck_entry = machine.missing_release = 0
+        started = self.clock()
         try:
             install(snapshot, machine)
         except UnsupportedVersion as error:
             self._stop(0, str(error), error)
         else:
+            self.pauses.on_pass("snapshot", self.clock() - started, len(snapshot.data))
             self.proposals.on_snapshot_installed()
             self.queue.on_snapshot_installed()
             self.clients.on_snapshot_installed()
@@ -83,6 +87,7 @@ class Applier(Struct, frozen=True):
             # In development each edit replays the log, which a snapshot would prevent.
             if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
                 self.compaction.on_slow_entry(seconds, len(outcomes))
+                self.pauses.on_slow_entry(seconds - len(outcomes) * ORDINARY_SECONDS)
             if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
                 self.throttle.on_applied(first, len(outcomes), seconds, started + seconds)
                 self.proposals.window = self.throttle.window

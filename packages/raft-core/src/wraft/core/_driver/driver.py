@@ -26,6 +26,7 @@ from wraft.core._consensus.effects import (
     Checkpoint,
     Input,
     Output,
+    PausesMeasured,
     PeersChanged,
     Persisted,
     Proposed,
@@ -49,6 +50,7 @@ from wraft.core._driver.durable_queue import DurableQueue
 from wraft.core._driver.log_clock import LogClock
 from wraft.core._driver.operations import OperationDone, Operations
 from wraft.core._driver.outbox import Outbox
+from wraft.core._driver.pauses import Pauses
 from wraft.core._driver.peer_headers import PeerHeaders
 from wraft.core._driver.proposals import AllDone, Done, Proposals
 from wraft.core._driver.quota import QuotaAlarm
@@ -146,7 +148,9 @@ class Driver:
         "_needed_peers",
         "_now",
         "_on_needed_peers",
+        "_on_pause_allowance",
         "_outbox",
+        "_pauses",
         "_proposals",
         "_pumped",
         "_pumping",
@@ -221,6 +225,8 @@ class Driver:
         )
         self._inbox: list[Input] = []
         self.throttle = Throttle(self._on_rejected)
+        self._pauses = Pauses(self._allow_pauses)
+        self._on_pause_allowance: Callable[[float], None] = lambda _: None
         self._applier = Applier(
             machine,
             proposals,
@@ -228,6 +234,7 @@ class Driver:
             self.clients,
             self._compaction,
             self.throttle,
+            self._pauses,
             clock,
             self._enqueue,
         )
@@ -241,6 +248,7 @@ class Driver:
             raft,
             machine,
             self.state_copies,
+            self._pauses,
             transmit=self._outbox.transmit_direct,
             recorded=restored.digest,
             record=partial(self._journal.write_digest, done=partial(self._on_written, None)),
@@ -603,6 +611,11 @@ class Driver:
             self._inbox.append(item)
             self._pump()
 
+    def observe_pause_allowance(self, observer: Callable[[float], None]) -> None:
+        """Call ``observer`` with the seconds of ``_driver.pauses``, now and after each change."""
+        self._on_pause_allowance = observer
+        observer(self._pauses.allowance)
+
     def observe_needed_peers(self, callback: Callable[["NeededPeers"], None]) -> None:
         """Call ``callback`` now, and whenever the set of peers that this member needs changes."""
         self._on_needed_peers = callback
@@ -827,6 +840,11 @@ class Driver:
         if machine.program.sized is not None:
             self.quota.check()
 
+    def _allow_pauses(self, seconds: int) -> None:
+        self._enqueue(PausesMeasured(seconds))
+        self._on_pause_allowance(seconds)
+        self.clients.on_pause_allowance(seconds)
+
     def _keep_alive(self) -> None:
         self.machine.applying[1] += 1
         now = self.clock()
@@ -907,6 +925,7 @@ class Driver:
             self._compaction.error = None if self.machine.unstorable else data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
+            self._pauses.on_pass("snapshot", seconds, len(data))
             self._inbox.append(SnapshotTaken(index, data, keeps_trailing=not is_slow))
 
 

@@ -4,6 +4,9 @@ After ``self.items = DEFAULTS``, all copies in a process would hold the same lis
 later item once for each of them. Searching the State after every command would be too slow, but a
 command that stores a global changes its reference count, and the State then gets a copy instead.
 
+A command that stores one global in two places fails. A change to one place would have affected the
+other too, and cannot be detected afterwards: a transfer between them leaves the global as it was.
+
 Counting misses the globals that cannot be found, and it only samples the rows of large tables. So
 ``Sharing.check`` searches the State itself before it is saved.
 """
@@ -40,7 +43,7 @@ _log = logging.getLogger("wraft.core")
 
 _FIRST_RUNS: Final = 8
 _NEWEST_ITEMS: Final = 16
-_REMEDY: Final = "Store copy.deepcopy(...) of it, or make it a tuple or a frozen Struct"
+_REMEDY: Final = "Store copy.deepcopy(...) of it, or make it and everything in it immutable"
 _SCALARS: Final = (
     inspect.StrType,
     inspect.IntType,
@@ -103,6 +106,7 @@ class Sharing:
             with_large = self._storing.get(kind) or (not repeats and self._is_sampled(kind))
             self._globals.search_caches(with_large=with_large)
             references = References(self._globals.objects(with_large=with_large))
+            is_stored_twice = False
             try:
                 result = apply(command, context)
                 if result is not None and references.have_grown():
@@ -114,7 +118,12 @@ class Sharing:
             finally:
                 cached = self._globals.search_caches(with_large=with_large)
                 if cached or references.have_grown():
-                    self._detach(state, kind, references, cached)
+                    is_stored_twice = self._detach(state, kind, references, cached)
+            if is_stored_twice:
+                raise ValueError(
+                    f"{kind.__name__} stores the same mutable global in two places, so a change to "
+                    f"one would also change the other. {_REMEDY}"
+                )
             return result
 
         return apply_and_detach
@@ -150,21 +159,25 @@ class Sharing:
 
     def _detach(
         self, state: State, command: type, references: References, cached: list[object]
-    ) -> None:
-        """Replace the globals that a command has stored, and undo what it then did to them."""
+    ) -> bool:
+        """Replace the globals that a command has stored, and undo what it then did to them.
+
+        Returns whether it has stored one of them twice.
+        """
         data = self._globals
         suspects = set(map(id, data.with_parts(references.grown() + cached)))
-        stored = _replace_newest(state, suspects)
+        places = _replace_newest(state, suspects)
         if cached or references.have_grown():
             held = [pair for pair in _held_elsewhere(state, self._on_progress) if pair[1] in data]
             if found := suspects.intersection(id(one) for _, one in held):
                 self._require_unchanged(pair for pair in held if id(pair[1]) not in found)
                 _warn(f"{command.__name__} stores a global, which is slow to find. {_REMEDY}")
-                stored |= found
+                places += _count_places(state, found, self._on_progress)
                 with suppress(TypeError, ValueError):  # The next snapshot reports it.
                     copy_into(state, state, self._on_progress)
-        if not stored:
-            return
+        if not places:
+            return False
+        stored = set(places)
         originals = references.select(stored) + [one for one in cached if id(one) in stored]
         for one in filter(data.has_changed, data.with_parts(originals)):
             data.restore(one)
@@ -173,6 +186,16 @@ class Sharing:
         if self._is_in_large_table(originals):
             self._storing[command] = True
             self._report_row(f"{command.__name__} stores")
+        return self._overlap(places)
+
+    def _overlap(self, places: Counter[int]) -> bool:
+        """Whether two places held the same object. Ignores large tables, which members sample."""
+        parts = Counter[int]()
+        for one in self._globals.objects(with_large=False):
+            if id(one) in places:
+                for part in self._globals.with_parts([one]):
+                    parts[id(part)] += places[id(one)]
+        return any(count > 1 for count in parts.values())
 
     def _is_in_large_table(self, values: Iterable[object]) -> bool:
         return not set(map(id, values)) <= set(map(id, self._globals.objects(with_large=False)))
@@ -240,23 +263,39 @@ def _warn(message: str) -> None:
     _log.warning("%s", message)
 
 
-def _replace_newest(state: State, ids: set[int]) -> set[int]:
-    """Replace these objects with copies where commands usually put them, and return those found.
+def _replace_newest(state: State, ids: set[int]) -> Counter[int]:
+    """Replace these objects with copies where commands usually put them, and count the places.
 
     Only the ends of lists and dicts are searched, so the State's size does not matter.
     """
-    found = set()
+    found = Counter[int]()
     holders: list[Any] = [state]
     for holder in islice(holders, SMALL):
         for key, value in _newest_in(holder):
             if id(value) in ids:
-                found.add(id(value))
+                found[id(value)] += 1
                 if type(holder) in (list, dict):
                     holder[key] = copy_of(value)
                 else:
                     field_setter(type(holder))(holder, key, copy_of(value))
             elif _may_hold_objects(value.__class__):
                 holders.append(value)
+    return found
+
+
+def _count_places(state: State, ids: set[int], on_progress: Callable[[], None]) -> Counter[int]:
+    """Count the places in a whole State that hold these objects, without looking inside them."""
+    found, seen = Counter[int](), set[int]()
+    holders: list[object] = [state]
+    with long_step(on_progress) as pace:
+        while holders:
+            for value in gc.get_referents(holders.pop()):
+                pace.add()
+                if id(value) in ids:
+                    found[id(value)] += 1
+                elif _may_hold_objects(value.__class__) and id(value) not in seen:
+                    seen.add(id(value))
+                    holders.append(value)
     return found
 
 

@@ -25,7 +25,7 @@ from msgspec import DecodeError
 from msgspec.structs import replace
 
 from wraft.core import Call, NoLeader, OutcomeUnknown, RaftError, Stopped, errors
-from wraft.core.interfaces import ApplyState, Command_contra, Result_co, S_co
+from wraft.core.interfaces import ApplyState, Command_contra, PauseAwareTransport, Result_co, S_co
 from wraft.core.unstable import (
     FAILED,
     Codec,
@@ -60,6 +60,7 @@ from wraft.node._service.messages import (
     LeaderChanged,
     NextPage,
     Page,
+    PauseAllowance,
     Rejected,
     SnapshotInstalled,
     Switched,
@@ -474,6 +475,8 @@ class Client(Generic[S_co]):
                 self._batches.on_snapshot_installed()
             case Switched(release):
                 self._batches.on_release(release)
+            case PauseAllowance(seconds):
+                self._reconnection.allow_pauses(seconds)
             case Welcome() as welcome:
                 self._on_welcome(welcome)
 
@@ -521,8 +524,9 @@ class Client(Generic[S_co]):
             # recovers.
             if (is_waiting and self._answers == answers) or self._check_timeout > shortest:
                 answers, started = self._answers, clock()
+                timeout = self._check_timeout + self._reconnection.pause_allowance
                 try:
-                    async with asyncio.timeout(self._check_timeout):
+                    async with asyncio.timeout(timeout):
                         await self._queries.ask(Ask(0, b"", wait=False))
                 except (TimeoutError, NoLeader):
                     if self._answers == answers:
@@ -799,6 +803,8 @@ class Reconnection:
     on_failed: Callable[[OSError], None]
     error: str = ""
     """Why the latest connection has ended, or could not be made."""
+    pause_allowance: float = 0.0
+    """How much longer the connected member has asked its clients to wait for it."""
     _connection: Connection | None = None
     _ended: asyncio.Future[str] | None = None
 
@@ -806,6 +812,12 @@ class Reconnection:
         """Send a message, if a member is connected. Disconnect if the send buffer is full."""
         if self._connection is not None and not self._connection.send(message):
             self.leave("it reads too slowly")
+
+    def allow_pauses(self, seconds: float) -> None:
+        """Wait this much longer before leaving the connected member for its silence."""
+        self.pause_allowance = seconds
+        if isinstance(self._connection, PauseAwareTransport):  # A local socket has no timeout.
+            self._connection.allow_pauses(seconds)
 
     def leave(self, reason: str) -> None:
         """Switch to another member, ignoring any further messages from this one."""
@@ -844,6 +856,7 @@ class Reconnection:
             _log.info("the client is disconnecting from its member: %s", self.error)
         finally:
             self._connection = self._ended = None
+            self.pause_allowance = 0.0
             connection.close("the client has left")
             self.on_lost()
 

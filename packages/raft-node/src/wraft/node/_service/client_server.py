@@ -47,6 +47,7 @@ from wraft.node._service.messages import (
     LeaderChanged,
     NextPage,
     Page,
+    PauseAllowance,
     Propose,
     Rejected,
     SnapshotInstalled,
@@ -470,6 +471,9 @@ class ServedClient:
 
     def on_snapshot_installed(self) -> None:
         self.send(SnapshotInstalled())
+
+    def on_pause_allowance(self, seconds: int) -> None:
+        self.send(PauseAllowance(seconds))
 
     def on_release(self, number: int) -> None:
         self.send(Switched(number))

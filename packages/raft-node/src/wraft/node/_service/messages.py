@@ -154,6 +154,12 @@ class Switched(msgspec.Struct, frozen=True, array_like=True, tag=9):
     release: Count
 
 
+class PauseAllowance(msgspec.Struct, frozen=True, array_like=True, tag=10):
+    """The state is so large that the member may be silent for this much longer than usual."""
+
+    seconds: Count
+
+
 FromMember: TypeAlias = (
     Welcome
     | LeaderChanged
@@ -165,6 +171,7 @@ FromMember: TypeAlias = (
     | ErrorResponse
     | Rejected
     | Switched
+    | PauseAllowance
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode

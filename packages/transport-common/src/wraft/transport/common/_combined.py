@@ -60,6 +60,11 @@ class RetryingTransport(Protocol):
         """Retry these peers rarely, because another transport reaches them."""
 
 
+@runtime_checkable
+class _PauseAware(Protocol):
+    def allow_pauses(self, seconds: float) -> None: ...
+
+
 class CombinedTransport:
     """Combines transports into one `Transport`, `FencingTransport` and `SelectiveTransport`.
 
@@ -95,6 +100,12 @@ class CombinedTransport:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
         for part in self.parts:
             part.choose_peers(needed, accept_others=accept_others)
+
+    def allow_pauses(self, seconds: float) -> None:
+        """Wait longer for silent peers. See wraft.core's `PauseAwareTransport`."""
+        for part in self.parts:
+            if isinstance(part, _PauseAware):
+                part.allow_pauses(seconds)
 
     async def start(
         self,

@@ -136,7 +136,7 @@ class TcpPeers(PeerTable[Peering]):  # type: ignore[type-var]
         """Run the periodic checks of all connections."""
         for peering in list(self.current.values()):
             if self.wants(peering):
-                peering.protocol.tick(now)
+                peering.protocol.tick(now, self.pause_allowance)
             else:
                 self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
 
