@@ -56,6 +56,18 @@ async def test_a_client_waits_longer_for_a_member_with_a_large_state() -> None:
                 assert (connected[40], connected[-1]) == (True, False)
 
 
+async def test_a_member_with_a_large_state_stays_connected_to_a_silent_peer_for_longer() -> None:
+    async with cluster(3) as members:
+        node: Any = members.members[0].node
+        node._started()._allow_pauses(10)
+        transport = getattr(node._transport, "parts", [node._transport])[0]
+        table, connected = transport._mesh.table, []
+        for second in range(20):
+            table.tick(table.clock() + second)
+            connected.append(bool(table.connected))
+        assert (connected[14], connected[-1]) == (True, False)
+
+
 async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
     async with cluster() as members:
         node = members.members[0].node

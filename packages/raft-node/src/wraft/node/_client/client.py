@@ -816,8 +816,9 @@ class Reconnection:
     def allow_pauses(self, seconds: float) -> None:
         """Wait this much longer before leaving the connected member for its silence."""
         self.pause_allowance = seconds
-        if isinstance(self._connection, PauseAwareTransport):  # A local socket has no timeout.
-            self._connection.allow_pauses(seconds)
+        connection: object = self._connection
+        if isinstance(connection, PauseAwareTransport):  # A local socket has no timeout.
+            connection.allow_pauses(seconds)
 
     def leave(self, reason: str) -> None:
         """Switch to another member, ignoring any further messages from this one."""
