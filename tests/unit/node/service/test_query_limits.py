@@ -136,7 +136,7 @@ async def test_the_time_limit_covers_arguments_and_results(
     if part == "arguments":  # They all have the same hash.
         reader.ask(how, "count", ids=[UUID(int=n * sys.hash_info.modulus) for n in range(6000)])
     else:
-        monkeypatch.setattr(codec, "find_difference", lambda *_: any(n < 0 for n in range(10**7)))
+        monkeypatch.setattr(codec, "is_plain", lambda *_: any(n < 0 for n in range(10**7)))
         reader.ask(how, "get", ids=[0])
     await eventually(lambda: reader.received)
     assert "was stopped after" in reader.received[0].message
