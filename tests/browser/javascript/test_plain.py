@@ -50,9 +50,22 @@ class Seats(Struct):
         return self.rows[-count:]
 
     @query
+    def between(self, start: int, end: int, step: int = 1) -> list[Row]:
+        if end > 9:
+            raise TooMany(9)
+        return self.rows[start:end:step]
+
+    @query
     def pop(self) -> Row:
         return self.rows.pop()
 
+"""
+MOUNTED = """
+  draw();
+  window.room = room;
+  const field = (label, id = Math.random()) =>
+    `<label for="${id}">${label}</label><input id="${id}">`;
+  element.insertAdjacentHTML("beforeend", `<form>${field("Dish")}${field("Serves")}</form>`);
 """
 
 
@@ -60,7 +73,7 @@ class Seats(Struct):
 def plain() -> Iterator[Site]:
     with seats(react=False) as folder:
         edit(folder / "src/seats/state.py", "\nclass Seats(Struct):\n", MORE)
-        edit(folder / "view/main.js", "  draw();\n", "  draw();\n  window.room = room;\n")
+        edit(folder / "view/main.js", "  draw();\n", MOUNTED)
         with serve(build_site(folder.parent / "site", release(folder))) as site:
             yield site
 
@@ -131,6 +144,38 @@ def test_queries_see_pending_changes_and_keep_unchanged_results(window: Window) 
         await room.do.prepend({ row: { id: "c" } });
         return [...found, isCached, last(9).length];""",
     ) == [1, True, 2, True, True, 3]
+
+
+@pytest.mark.nightly
+def test_routes_drafts_and_queries_behave_as_a_framework_expects(window: Window) -> None:
+    page = window.page
+    assert run(
+        window,
+        """room.subscribe(() => (window.route = room.get().route));
+        room.navigate("/dish");
+        const { between } = room.get().query;
+        const rows = between({ start: 0, end: 1 });
+        return [window.route, rows === between({ end: 1, step: undefined, start: 0 })];""",
+    ) == ["/dish", True]
+
+    run(window, "room.confirm('Sure?').then(() => room.navigate('/gone', { replace: true }))")
+    window.by_id("confirm").click()
+    page.wait_for_function("window.route === '/gone'")
+    page.go_back()
+    page.wait_for_function("window.route === '/'")
+
+    page.get_by_label("Dish").fill("Pie")
+    window.reload()
+    window.wait_for("running")
+    expect(page.get_by_label("Dish")).to_have_value("Pie")
+    expect(window.by_id("not-entered")).to_be_hidden()
+
+    run(
+        window,
+        """room.subscribe(() => room.get().query.between({ start: 0, end: 10 }));
+        room.navigate("/many");""",
+    )
+    expect(window.by_id("message")).to_contain_text("Too many. Nothing is lost.")
 
 
 def test_no_value_changes_on_its_way_across(window: Window) -> None:

@@ -128,6 +128,26 @@ async def test_a_command_that_uses_its_sender_asks_who_that_is(
     assert not phone.page.is_shown("own-name")
 
 
+@pytest.mark.parametrize("closes_page", [True, False])
+async def test_a_command_that_waits_for_a_name_is_pending_and_survives_a_reload(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, *, closes_page: bool
+) -> None:
+    monkeypatch.setattr(CounterApp, "make_state", lambda _: Petition())
+    laptop, phone = await devices.add(bootstrap=True), await devices.add()
+    await choose_name(laptop, "Ann")
+    await phone.until(lambda: listed(phone) == ["Ann"])
+    room = phone.app.member
+    room.do.sign()
+    await phone.shows("saving", "Saving…")
+    assert (len(room.changes), room.optimistic_state.total, room.state.total) == (1, 1, 0)
+
+    if closes_page:
+        phone.runner.on_page_close()
+        assert phone.session.node.queued
+    await devices.reload(phone)
+    assert await phone.app.member.do.count() == 1
+
+
 async def test_a_second_device_sends_as_the_person_whose_name_it_picks(
     devices: Devices, ann: Browser, ben: Browser
 ) -> None:

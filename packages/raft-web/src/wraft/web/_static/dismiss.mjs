@@ -69,6 +69,7 @@ export function closeOnBack(foot) {
     history.scrollRestoration = "auto";
     extra = extraAddress();
   }).observe(foot, { subtree: true, attributeFilter: ["open", "aria-expanded"] });
+  addEventListener("hashchange", () => (extra = extraAddress())); // The app may replace its route.
   addEventListener("popstate", ({ state }) => {
     const left = extra;
     extra = extraAddress();

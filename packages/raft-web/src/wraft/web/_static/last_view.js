@@ -133,10 +133,19 @@
   // --- typing -----------------------------------------------------------------------------------
 
   const ANY_FIELD = /^(text|search|email|tel|url|number|date|time|month|week|select-one)/;
-  const idOf = (field) => JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
+  const idOf = (field) =>
+    JSON.stringify([field.name, field.ariaLabel ?? ((!field.name && labelOf(field)) || field.placeholder)]);
   const caretOf = (field) => [field.selectionStart, field.selectionEnd];
   const isPasted = (field, text) => field.matches("input[data-paste]") && /[\r\n]/.test(text);
   const typedPlace = (key = keyInAddress()) => `raft-web-typed/${name}/${key}`;
+
+  // Only the label's first text, because a counter or an error message may follow it.
+  function labelOf(field) {
+    if (!field.labels?.length) return undefined;
+    const isCaption = (text) =>
+      text.data.trim() && !field.contains(text) ? NodeFilter.FILTER_ACCEPT : NodeFilter.FILTER_SKIP;
+    return document.createTreeWalker(field.labels[0], NodeFilter.SHOW_TEXT, isCaption).nextNode()?.data.trim();
+  }
 
   function focus(field, caret) {
     field?.focus({ preventScroll: true });

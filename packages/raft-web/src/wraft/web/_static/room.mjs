@@ -47,8 +47,16 @@ const MAX_CACHED_QUERIES = 1000;
 
 // Plain JSON would reject a bigint, and confuse NaN with null, and any two sets.
 function keyPart(_, value) {
+  if (value === undefined) return undefined;
   if (!isObject(value)) return `${typeof value} ${value}`;
   return Symbol.iterator in value ? [...value] : value;
+}
+
+// The order of the arguments does not matter, but that within a dict may.
+function keyOf(args) {
+  const isPlain = isObject(args) && !(Symbol.iterator in args);
+  const byName = ([one], [other]) => (one < other ? -1 : 1);
+  return JSON.stringify(isPlain ? Object.fromEntries(Object.entries(args).sort(byName)) : args, keyPart);
 }
 
 // Returns a function to call when the state has changed. It returns a new `snapshot.query`, so
@@ -59,7 +67,7 @@ function cachedQueries(python) {
   let version = 0;
 
   function run(name, args = {}) {
-    const key = name + JSON.stringify(args, keyPart);
+    const key = name + keyOf(args);
     let entry = cache.get(key);
     if (entry?.version !== version) {
       entry = { version, outcome: decode(python.query(name, [args]), entry?.outcome) };
@@ -84,10 +92,11 @@ export function mountModule(module, element, python) {
   const renewQueries = cachedQueries(python);
   let data, state, query, me, snapshot, isBatching;
 
-  function report(error) {
+  // A refusal that is thrown synchronously has interrupted the view, like any other error.
+  function report(error, { isRejection = false } = {}) {
     if (!error || shown.has(error)) return;
     if (isObject(error)) shown.add(error);
-    if (isRefusal(error)) call("show_refusal", error.message);
+    if (isRejection && isRefusal(error)) call("show_refusal", error.message);
     else python.report(String(error.message ?? error).trim().split("\n").pop());
   }
 
@@ -178,8 +187,10 @@ export function mountModule(module, element, python) {
     discard: (change) => python.discard(change.id),
     link: (route) => call("link", route),
     navigate: (route, { replace = false } = {}) => {
+      const before = location.href;
       python.navigate(route, replace);
-      snapshot = undefined; // A router may read the route immediately.
+      // An input that is bound to the route needs the change within its event.
+      if (location.href !== before) publish();
     },
     setTitle: (title) => void call("set_title", title),
     setActivity: (activity) => void call("set_activity", activity),
@@ -194,7 +205,7 @@ export function mountModule(module, element, python) {
   addEventListener("unhandledrejection", (event) => {
     // Awaiting a command is optional, so these are not errors of the view.
     if (isRefusal(event.reason) || shown.has(event.reason)) event.preventDefault();
-    report(event.reason);
+    report(event.reason, { isRejection: true });
   });
   element.replaceChildren(); // the nodes of last_view.js
   attempt(() => {

@@ -185,6 +185,8 @@ class Tab:
 
     def _on_visibility_change(self, event: Any) -> None:
         if self._document.is_hidden():
+            if self.presenter is not None:  # A phone may end a hidden page without "pagehide".
+                self.presenter.room.enqueue_held()
             self._on_leave(event)
         else:
             self._next_poll.cancel()

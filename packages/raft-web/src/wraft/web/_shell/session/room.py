@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, cast
+
+import msgspec
 
 from wraft.core import Call, CommandFailed, Config, Node, OutcomeUnknown, RaftError, Refused, Status
 from wraft.core.unstable import Guess
@@ -61,7 +64,11 @@ class BaseRoom:
     def navigate(self, route: str, *, replace: bool = False) -> None:
         location = self._document.window.location
         if replace:
+            history = self._document.window.history
+            state = history.state
             location.replace(str(location.href).partition("#")[0] + self.link(route))
+            if state:  # It marks the entry that `dismiss.mjs` has added for a dialog.
+                history.replaceState(state, "")
         else:
             location.hash = self.link(route)
         self.route = parse_fragment(str(location.hash)).route  # "hashchange" comes only later
@@ -89,6 +96,16 @@ class BaseRoom:
     def _on_tick(self) -> None:
         self._tick = None
         self.refresh()
+
+
+@dataclass(eq=False)
+class _HeldCommand:
+    """A pending change that is not queued yet, because its sender is unknown."""
+
+    command: Any
+    done: Callable[[Any], None]
+    error: RaftError | None = None
+    was_proposed: bool = False
 
 
 class MemberRoom(BaseRoom):
@@ -126,8 +143,8 @@ class MemberRoom(BaseRoom):
         self._borrowed_copy: Any = None
         self._is_used = False
         self._has_asked_name = False
-        self._held: list[tuple[Any, Callable[[Any], None]]] | None = None
-        """The commands and their callbacks, while the user is being asked who their sender is."""
+        self._held: list[_HeldCommand] | None = None
+        """The commands that wait while the user is being asked who their sender is."""
         self.propose_quietly = partial(self.propose, is_quiet=True)
         self._refusal: str | None = None
         """The message about the last refused change, or ""; None before the first change."""
@@ -139,7 +156,7 @@ class MemberRoom(BaseRoom):
         """The app has read `is_owner`, so its creator is told to keep the owner link."""
         self.presence = Presence(document, node, store, identity)
         self.people_bar = PeopleBar(document, self.presence)
-        self.pending = PendingChanges(document, lambda: node.queued)
+        self.pending = PendingChanges(document, lambda: (*node.queued, *(self._held or ())))
         self.discard: Callable[..., None] = node.discard
         self.submit = node.submit  # no method in between: it is called very often
         self.submit_read = node.submit_read
@@ -160,12 +177,14 @@ class MemberRoom(BaseRoom):
 
     def salvage(self) -> Contents:
         """Return everything that this device has: its whole log, and its pending changes."""
-        base, queued = (self.borrowed, self.changes) if self.borrowed else self._node.salvage()
-        changes = [change for change in queued if not change.is_obsolete]
-        return self._with_changes(base, changes, OptimisticState()) or base
+        base, queued = (self.borrowed, self._node.queued) if self.borrowed else self._node.salvage()
+        return self._with_changes(base, self._as_changes(queued), OptimisticState()) or base
 
     def _with_changes(
-        self, base: Contents | None, changes: Sequence[QueuedCommand], optimistic: OptimisticState
+        self,
+        base: Contents | None,
+        changes: Sequence[QueuedCommand | _HeldCommand],
+        optimistic: OptimisticState,
     ) -> Contents | None:
         """Return a copy of `base`, or else of the node's state; None if no change can be shown."""
         if self.borrowed is not None:  # It may include those that this device has sent before.
@@ -187,8 +206,14 @@ class MemberRoom(BaseRoom):
         return self._node.config
 
     @property
-    def changes(self) -> Sequence[QueuedCommand]:
-        return tuple(change for change in self._node.queued if not change.is_obsolete)
+    def changes(self) -> Sequence[QueuedCommand | _HeldCommand]:
+        return self._as_changes(self._node.queued)
+
+    def _as_changes(
+        self, queued: Iterable[QueuedCommand]
+    ) -> Sequence[QueuedCommand | _HeldCommand]:
+        current = [change for change in queued if not change.is_obsolete]
+        return (*current, *(self._held or ()))
 
     def continue_changes(self) -> None:
         """Report the failures of changes from before a reload. Call it once the node runs."""
@@ -223,8 +248,10 @@ class MemberRoom(BaseRoom):
                 future.set_result(outcome)
 
         self._identify_sender(command)
-        if self._held is not None:
-            self._held.append((command, done))
+        if self._held is not None and _is_encodable(command):  # `_enqueue` rejects any other.
+            self._held.append(_HeldCommand(command, done))
+            self.pending.watch()
+            self.refresh()
             return future
         try:
             self._enqueue(command, done)
@@ -255,12 +282,16 @@ class MemberRoom(BaseRoom):
 
     async def _ask_and_enqueue(self) -> None:
         await self.ask_name()
+        self.enqueue_held()
+
+    def enqueue_held(self) -> None:
+        """Stop waiting for a name. Call it whenever the page may end: only the queue is stored."""
         held, self._held = self._held or [], None
-        for command, done in held:
+        for change in held:
             try:
-                self._enqueue(command, done)
+                self._enqueue(change.command, change.done)
             except (RaftError, TypeError) as error:
-                done(_as_failure(error))
+                change.done(_as_failure(error))
 
     def _on_end(self, outcome: Any, *, is_quiet: bool = False) -> None:
         if isinstance(outcome, RaftError):
@@ -334,6 +365,14 @@ class MemberRoom(BaseRoom):
                 callback(self.presence.people.person_at(sender), data)
 
         return self._node.observe_messages(take)
+
+
+def _is_encodable(command: object) -> bool:
+    try:
+        msgspec.msgpack.encode(command)
+    except (TypeError, ValueError, OverflowError, msgspec.MsgspecError):
+        return False
+    return True
 
 
 def _as_failure(error: RaftError | TypeError) -> RaftError:

@@ -102,6 +102,7 @@ class MemberRunner:
                 presenter.open(is_new=bootstrap)
                 try:
                     await self._stop.wait()
+                    presenter.room.enqueue_held()  # Not after `abandon`, which stores nothing.
                 finally:
                     presenter.close()
                     self.presenter = None
@@ -190,6 +191,7 @@ class MemberRunner:
     def on_page_close(self) -> None:
         """The page is being closed: tell the other members immediately."""
         if self.presenter is not None:
+            self.presenter.room.enqueue_held()
             self.presenter.room.presence.people.leave()
             self.presenter.node.admin.step_down()
         for step in self._on_close:
