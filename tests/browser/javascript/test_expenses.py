@@ -107,6 +107,9 @@ def test_friends_split_costs_and_one_deletes_hers_on_a_second_device(
     ben.picture("balances")
     problems = []
     for width, scheme in SHAPES:
+        ann.page.emulate_media(color_scheme="dark" if scheme == "dark" else "light")
+        # Mantine changes its background only in a later frame.
+        expect(ann.page.locator("html")).to_have_attribute("data-mantine-color-scheme", scheme)
         problems += violations(ann.page, width, scheme)
         ann.picture(f"{width}-{scheme}")
 
