@@ -32,7 +32,7 @@ class Words(Struct):
 
     def apply(self, word: str | int, context: Context) -> int:
         self.words.append(str(word))
-        if word == 1 and Path(__file__).parent.name == "small":
+        if word == 1 and Path.cwd().name == "small":
             raise MemoryError
         if word == "recurse":
             self.apply(word, context)

@@ -17,6 +17,7 @@ from wraft.core._state_machine.releases import releases_of
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._state_machine.stored import StateDecoder
 from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.unstable import latest_entries
 from wraft.testing import Replica
 
 COUNT = 101
@@ -125,6 +126,13 @@ async def test_a_keeper_has_few_slow_commands_for_pages_and_viewers(load: Load) 
     async with member("newcomer", people.network, MemoryStorage()) as newcomer:
         assert await newcomer.read(lambda work: work.done) == ann.state.done
     assert len(RUNS) <= MOST_REPEATED
+
+
+async def test_the_demo_can_show_an_entry_that_has_caused_a_snapshot() -> None:
+    async with member("ann", MemoryNetwork(), MemoryStorage()) as ann:
+        await ann.propose(Work.work(fails=False, seconds=1))
+        await eventually(lambda: ann.status().log.snapshot_index > 0)
+        assert ann.status().log.snapshot_index in [entry.index for entry in latest_entries(ann, 4)]
 
 
 async def test_slow_commands_add_up_across_restarts() -> None:

@@ -3,6 +3,7 @@
 from bisect import bisect_right
 from collections.abc import Sequence
 from hashlib import sha256
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -14,6 +15,8 @@ from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core._wire.messages import InstallSnapshot
 from wraft.core._wire.records import DigestRecord, Incarnation
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
+
+_KEPT_FOR_DISPLAY: Final = 4
 
 
 def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
@@ -38,7 +41,7 @@ class Log:
     :raises InvariantBroken: the entries are not consecutive
     """
 
-    __slots__ = ("_entries", "base_index", "base_term", "last_index", "last_term")
+    __slots__ = ("_entries", "base_index", "base_term", "last_compacted", "last_index", "last_term")
 
     def __init__(
         self, entries: Sequence[Entry] = (), *, base_index: Index = 0, base_term: Term = 0
@@ -48,6 +51,8 @@ class Log:
         # Attributes instead of properties: every step reads them.
         self.last_index: Index = base_index
         self.last_term: Term = base_term
+        self.last_compacted: list[Entry] = []
+        """A few entries up to ``base_index``, only for display."""
         self._entries: list[Entry] = []
         self.append(entries)
 
@@ -110,13 +115,16 @@ class Log:
         :raises IndexError: it is compacted or missing
         """
         term = self.entry(index).term
-        del self._entries[: index - self.base_index]
+        count = index - self.base_index
+        self.last_compacted = (self.last_compacted + self._entries[:count])[-_KEPT_FOR_DISPLAY:]
+        del self._entries[:count]
         self.base_index = index
         self.base_term = term
 
     def reset(self, index: Index, term: Term) -> None:
         """Remove all entries: a snapshot up to entry ``index`` of ``term`` replaces them."""
         self._entries.clear()
+        self.last_compacted.clear()
         self.base_index = self.last_index = index
         self.base_term = self.last_term = term
 
