@@ -1,6 +1,7 @@
 """Each guarantee against losing or exposing data has a planted bug that its test catches."""
 
 import re
+import tomllib
 from collections import defaultdict
 from functools import cache
 
@@ -32,8 +33,8 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Checkout:
 
 
 def test_each_marked_guarantee_has_a_planted_bug() -> None:
-    document = (ROOT / "docs/reference/guarantees.md").read_text()
-    marked = set(re.findall(r"^\| † .* `(\w+)` \|$", document, re.MULTILINE))
+    guarantees = tomllib.loads((ROOT / "tests/promises.toml").read_text())["guarantee"]
+    marked = {one["test"].partition("::")[2] for one in guarantees if one.get("protects_data")}
     assert marked
     assert marked <= set(TESTS)
 

@@ -21,6 +21,7 @@ CONSTRAINTS = "wraft-packages.txt"
 IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport-webrtc"}
 ARCHITECTURE = ROOT / "docs/project/architecture.md"
 THREAT_MODEL = "docs/explanation/threat_model.md"
+PROMISES = tomllib.loads((ROOT / "tests/promises.toml").read_text())
 PROMISE = re.compile(
     r"\b(cannot|can't|never|neither|unable|impossible|no(body|thing| \w+| \w+ \w+) can"
     r"|contains no|not contain|stores nothing|locks (\w+ \w+ )?out)\b",
@@ -205,27 +206,28 @@ def test_the_readme_deploys_as_the_hosting_guide_does() -> None:
     assert [line for line in block.splitlines() if f" {line}\n" not in guide] == []
 
 
-def promises(document: str) -> list[str]:
-    """The rows of the tables that have the column "promise"."""
-    tables = re.findall(
-        r"^\| promise .*\n.*\n((?:\|.*\n)+)", (ROOT / document).read_text(), re.MULTILINE
-    )
-    return "".join(tables).splitlines()
+def test_each_guarantee_has_a_test() -> None:
+    document = (ROOT / "docs/reference/guarantees.md").read_text()
+    cells = re.findall(r"^\| (.*?) \|", document, re.MULTILINE)
+    promised = [cell for cell in cells if cell != "promise"]
+    assert promised == [one["promise"] for one in PROMISES["guarantee"]]
 
 
-@pytest.mark.parametrize("document", ["docs/reference/guarantees.md", THREAT_MODEL])
-def test_each_promise_names_a_test_that_exists(document: str) -> None:
-    rows = promises(document)
-    assert rows
-    for row in rows:
-        named = re.search(r"\| `(tests/\S+/test_\w+\.py)` `(test_\w+)` \|$", row)
-        assert named, row
-        assert named[2] in definitions(ROOT / named[1]), row
+def test_each_promise_names_a_test_that_exists() -> None:
+    cited = [one["test"] for one in PROMISES["guarantee"]]
+    for attacker in PROMISES["threat_model"].values():
+        for quote, tests in attacker.items():
+            assert tests, quote
+            cited += tests
+    for test in cited:
+        named = re.fullmatch(r"(tests/\S+/test_\w+\.py)::(test_\w+)", test)
+        assert named, test
+        assert named[2] in definitions(ROOT / named[1]), test
 
 
-def test_each_promise_of_the_threat_model_is_quoted_in_its_table_of_tests() -> None:
-    text = " ".join((ROOT / THREAT_MODEL).read_text().partition("\n## Tests\n")[0].split())
-    quotes = [row.split('"')[1] for row in promises(THREAT_MODEL)]
+def test_each_promise_of_the_threat_model_has_a_test() -> None:
+    text = " ".join((ROOT / THREAT_MODEL).read_text().split())
+    quotes = [quote for attacker in PROMISES["threat_model"].values() for quote in attacker]
     quoted: set[int] = set()
     for quote in (*quotes, *NOT_PROMISES):
         assert text.count(quote) == 1, f"{quote!r} must occur once in the text"
