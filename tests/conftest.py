@@ -20,8 +20,7 @@ MEASURED = "measured"
 """The property in which a test records a measurement, to be shown at the end of the run."""
 EXPECTED_SKIPS = (
     "older ones evaluate annotations eagerly",
-    "Only Chromium lets a test compose text",
-    "Playwright cannot emulate fingers in Firefox",
+    "skipped for this browser",  # by the mark `only_browser`
     "no IPv6 on this machine",
     "a page has no threads",
     "it has no processes",
@@ -29,6 +28,9 @@ EXPECTED_SKIPS = (
     "TestFileStorage::",  # The example does not simulate a full disk.
 )
 """Parts of reasons or test ids. In CI, any other skip fails the run: a prerequisite is missing."""
+
+# A failed assertion in a helper module shows its values, as one in a test does.
+pytest.register_assert_rewrite("tests.browser", "tests.deploy", "tests.headless", "tests.unit")
 
 configuration.set_hypothesis_home_dir(Path(__file__).parents[1] / "build/hypothesis")
 # A busy machine must not fail a test, so examples have no deadline.

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -19,6 +19,7 @@ import pytest
 from playwright.sync_api import BrowserContext, BrowserType, expect
 
 from tests.browser.browsers import TIMEOUT, browser_options, clear_storage
+from tests.browser.cluster.keepers import Keeper, MakeWorld, World
 from tests.browser.cluster.window import Window
 from tests.browser.site import Site, build_all, serve
 from tools.harness.display import XVFB, x_display
@@ -180,3 +181,34 @@ def _clean(profile: BrowserContext, browser: str, site: Site) -> Iterator[None]:
         for page in profile.pages:
             if page not in before:
                 page.close()
+
+
+@pytest.fixture
+def make_world(context: BrowserContext, site: Site, tmp_path: Path) -> Iterator[MakeWorld]:
+    with ExitStack() as stack:
+
+        def make(
+            count: int = 1, app: str = "todo", *, default_kind: bool = False, **settings: object
+        ) -> World:
+            """:param default_kind: let the app choose, instead of making all new lists kept"""
+            keepers = [Keeper(tmp_path / str(number)) for number in range(count)]
+            for keeper in keepers:
+                stack.callback(keeper.process.kill)
+                keeper.start()
+            site.settings(
+                **{
+                    "introducer": [keeper.process.page_url for keeper in keepers],
+                    "keepers": [keeper.process.page_keeper_url for keeper in keepers],
+                    **({} if default_kind else {"kind": "kept"}),
+                    **settings,
+                }
+            )
+            world = World(context, site, keepers, app)
+            stack.callback(check_errors, world.phones)
+            return world
+
+        yield make
+
+
+def check_errors(phones: list[Window]) -> None:
+    assert [error for phone in phones for error in phone.errors] == []

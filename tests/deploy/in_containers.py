@@ -14,8 +14,8 @@ import pytest
 from playwright.sync_api import Error, Playwright, expect
 
 from tests.browser.cluster.window import Window
-from tests.browser.shell.test_keep_site import INSTALL
-from tests.deploy.test_three_hosts import GUIDE, chromium, device
+from tests.browser.page_scripts import INSTALL
+from tests.deploy.visitors import GUIDE, chromium, device
 from tests.waiting import wait_until
 from tools.harness.repository import ROOT
 

@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from tests.deploy.files import adapted
+from tests.deploy.files import PROGRAMS, adapted, command_of
 from tests.headless.processes import wraft
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
-PROGRAMS = Path(sys.executable).parent
 UNITS = {"introducer": "introducer.service", "wraft@": "wraft@todo.service"}
 MOST_EXPOSED = 15
 """Tenths on the scale of `systemd-analyze security`. A service without restrictions has 96."""
@@ -26,13 +23,6 @@ MOST_EXPOSED = 15
 needs_systemd = pytest.mark.skipif(
     shutil.which("systemd-analyze") is None, reason="no systemd-analyze: there is no systemd here"
 )
-
-
-def command_of(unit: str, changes: dict[str, str]) -> str:
-    """Return the command line of a unit, for a shell."""
-    text = adapted(f"systemd/{unit}.service", {"/opt/wraft/bin": str(PROGRAMS), **changes})
-    (line,) = re.findall(r"^ExecStart=(.*)$", text, re.MULTILINE)
-    return f"exec {line}"
 
 
 @needs_systemd

@@ -1,4 +1,4 @@
-"""Browsers use a site under three host names: as the guide says, and with nginx."""
+"""Browsers use a site under three host names, deployed as the guide says."""
 
 from __future__ import annotations
 
@@ -8,46 +8,25 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Playwright, expect
+from playwright.sync_api import BrowserContext, Playwright, expect
 
 from tests.browser.browsers import TIMEOUT
-from tests.browser.cluster.test_keepers import NO_DIRECT_PATH
+from tests.browser.cluster.keepers import NO_DIRECT_PATH
 from tests.browser.cluster.window import Window
 from tests.browser.site import build_demo
 from tests.deploy.compose import compose_up
 from tests.deploy.conftest import HOSTS, deployed, new_setup
-from tests.deploy.web_servers import PATH, Setup
-from tools.harness.browsers import launch_options
+from tests.deploy.visitors import GUIDE, chromium, device
+from tests.deploy.web_servers import Setup
 from tools.harness.demo import Demo
 from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.browser
 
 expect.set_options(timeout=TIMEOUT)
-
-GUIDE = ROOT / "docs/how_to/host_a_page.md"
-
-
-@contextmanager
-def chromium(playwright: Playwright, port: int) -> Iterator[Browser]:
-    """Run a browser for which the site's hosts have their HTTPS at this local port."""
-    options = launch_options("chromium")
-    options["args"] += [
-        f"--host-resolver-rules=MAP *.example.org 127.0.0.1:{port}",
-        "--ignore-certificate-errors",
-    ]
-    with playwright.chromium.launch(**options) as browser:
-        yield browser
-
-
-def device(browser: Browser) -> BrowserContext:
-    context = browser.new_context(viewport={"width": 390, "height": 844})
-    context.set_default_timeout(TIMEOUT)
-    return context
 
 
 def form_cluster(context: BrowserContext, app: str) -> list[Window]:
@@ -73,7 +52,7 @@ def guided(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Setup]:
     subprocess.run(
         ["bash", "-euc", functions + commands],
         cwd=tmp_path,
-        env=os.environ | {"PATH": f"{Path(sys.executable).parent}:{PATH}"},
+        env=os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"},
         check=True,
     )
     assert (folder / "docker-arguments").read_text().startswith("compose up ")
@@ -127,37 +106,20 @@ def test_the_guide_leads_to_todo_and_bench_on_three_hosts(
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("server", ["caddy", "nginx"])
-def test_the_check_page_connects(
-    server: str, site_folder: Path, tmp_path: Path, playwright: Playwright
-) -> None:
+def test_the_check_page_connects(site_folder: Path, tmp_path: Path, playwright: Playwright) -> None:
     with (
-        deployed(server, site_folder, tmp_path) as setup,
+        deployed(site_folder, tmp_path) as setup,
         chromium(playwright, setup.port) as browser,
     ):
         page = device(browser).new_page()
-        page.goto(f"https://{HOSTS[1]}:{setup.port}/check")  # both servers add the missing /
+        page.goto(f"https://{HOSTS[1]}:{setup.port}/check")  # Caddy adds the missing /
         expect(page.get_by_test_id("answer")).to_contain_text("can connect to others")
-
-
-@pytest.mark.nightly
-def test_windows_of_three_hosts_form_a_cluster_behind_nginx(
-    site_folder: Path, tmp_path: Path, playwright: Playwright
-) -> None:
-    with (
-        deployed("nginx", site_folder, tmp_path) as setup,
-        chromium(playwright, setup.port) as browser,
-    ):
-        windows = form_cluster(device(browser), "todo")
-        for window in windows:
-            window.expect_fault_tolerance()
-    assert [error for window in windows for error in window.errors] == []
 
 
 @pytest.mark.nightly
 def test_a_site_with_three_hosts_can_offer_the_demo(tmp_path: Path, playwright: Playwright) -> None:
     site = shutil.copytree(build_demo(), tmp_path / "site")
-    with deployed("caddy", site, tmp_path) as setup, chromium(playwright, setup.port) as browser:
+    with deployed(site, tmp_path) as setup, chromium(playwright, setup.port) as browser:
         demo = Demo(device(browser).new_page(), f"https://{HOSTS[1]}:{setup.port}/")
         demo.expect_connected()
         demo.windows[0].add("milk")

@@ -13,8 +13,8 @@ from packaging.metadata import Metadata
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
+from tests.documents import OURS
 from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import OURS
 from tools.dist.archives import CONSTRAINTS, OUT
 from tools.harness.repository import ROOT
 

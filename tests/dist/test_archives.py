@@ -11,7 +11,7 @@ from zipfile import ZipFile
 import pytest
 
 from tests.dist.environment import metadata
-from tests.unit.test_documents import OURS
+from tests.documents import OURS
 from tools.dist.archives import PACKAGES
 from tools.dist.pythons import SUPPORTED
 from tools.dist.staging import repository

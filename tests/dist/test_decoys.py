@@ -13,22 +13,14 @@ from pathlib import Path
 import pytest
 
 from tests.dist.conftest import THIS, Install
+from tests.dist.decoys import NAMES, add_decoys
 from tests.dist.environment import Installer, run
-from tests.unit.test_documents import OURS, ROOT, install_commands
+from tests.documents import install_commands
 from tests.unit.web.builder.index import Index, make_wheel, serve_index
+from tools.harness.repository import ROOT
 from wraft.web import __version__
 
 pytestmark = pytest.mark.nightly
-
-_FOLDERS = {folder.name for folder in OURS.values()}
-NAMES = {*OURS, *(name.replace("_", "-") for name in _FOLDERS)}
-"""Our names, and those of the folders, which the packages had before."""
-
-
-def add_decoys(index: Index) -> None:
-    for name in NAMES:
-        for version in (__version__, f"{__version__}.post1", "99"):
-            index.add(name, version, code="DECOY = True")
 
 
 @pytest.fixture

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from tests.dist.conftest import THIS
+from tests.dist.decoys import NAMES, add_decoys
 from tests.dist.environment import Installer, run
-from tests.dist.test_decoys import NAMES, add_decoys
-from tests.unit.test_documents import ROOT
 from tests.unit.web.builder.index import serve_index
+from tools.harness.repository import ROOT
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
 

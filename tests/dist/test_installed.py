@@ -13,8 +13,9 @@ import pytest
 
 from tests.dist.conftest import Install
 from tests.dist.environment import run
-from tests.headless.test_node_readme import run_commands
-from tests.unit.test_documents import OURS, ROOT, blocks
+from tests.documents import OURS, blocks
+from tests.headless.readme import run_commands
+from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.slow
 

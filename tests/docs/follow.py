@@ -20,9 +20,13 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import NamedTuple
+from types import ModuleType
+from typing import Any, NamedTuple
+
+import pytest
 
 from tests.headless.processes import TIMEOUT
+from tools.harness.repository import ROOT
 
 BLOCK = re.compile(
     r"(?P<before>[^\n]*)\n\n?```(?P<language>\w*)\n(?P<code>.*?)^```$", re.MULTILINE | re.DOTALL
@@ -130,3 +134,12 @@ def follow(text: str, directory: Path, replace: Mapping[str, str] | None = None)
                 assert matches(block.code, output), f"expected:\n{block.code}\ngot:\n{output}"
             elif block.language != "py":
                 assert not block.language, f"nobody knows what to do with: {block.code}"
+
+
+def run_block(page: str, text: str, name: str, monkeypatch: pytest.MonkeyPatch) -> Any:
+    """Run the first code of a page that has this text, as a module."""
+    blocks = blocks_of((ROOT / "docs" / page).read_text())
+    module = ModuleType(name)
+    monkeypatch.setitem(sys.modules, name, module)
+    exec(next(block.code for block in blocks if text in block.code), vars(module))
+    return module

@@ -1,24 +1,11 @@
 """The bot of the guide works with the State of the tutorial."""
 
 import asyncio
-import sys
-from types import ModuleType
-from typing import Any
 
 import pytest
 
-from tests.docs.follow import blocks_of
-from tools.harness.repository import ROOT
+from tests.docs.follow import run_block
 from wraft.node.testing import MakeCluster
-
-
-def run_block(page: str, text: str, name: str, monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Run the first code of a page that has this text, as a module."""
-    blocks = blocks_of((ROOT / "docs" / page).read_text())
-    module = ModuleType(name)
-    monkeypatch.setitem(sys.modules, name, module)
-    exec(next(block.code for block in blocks if text in block.code), vars(module))
-    return module
 
 
 @pytest.mark.slow

@@ -11,10 +11,9 @@ from pathlib import Path
 import jwt
 import pytest
 
-from tests.deploy.test_coturn import configuration, use_relays
-from tests.deploy.test_systemd import command_of
-from tests.docs.follow import Shell, blocks_of, shell
-from tests.docs.test_bot import run_block
+from tests.deploy.files import command_of
+from tests.deploy.relays import configuration, use_relays
+from tests.docs.follow import Shell, blocks_of, run_block, shell
 from tests.headless.coturn import needs_coturn, run_coturn
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports

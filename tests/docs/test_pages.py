@@ -7,8 +7,8 @@ import pytest
 
 from benchmarks.browser.document import between_marks, summary
 from tests.docs.follow import follow
-from tests.headless.test_pytest_plugin import CONFTEST, run_pytest
-from tests.unit.test_documents import blocks
+from tests.documents import blocks
+from tests.headless.pytest_process import CONFTEST, run_pytest
 from tools.harness.ports import free_tens
 from wraft.web.testing import Visit
 

@@ -7,8 +7,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.documents import blocks
 from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import ROOT, blocks
+from tools.harness.repository import ROOT
 
 
 def run_readme(example: str) -> str:

@@ -14,10 +14,11 @@ from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.request import Request, urlopen
 
+from tests.documents import blocks
 from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import wait_until
 from tools.harness.ports import free_tens
+from tools.harness.repository import ROOT
 
 
 class Service:

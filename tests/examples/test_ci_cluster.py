@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from tests.examples.services import running
-from tests.unit.test_documents import ROOT
 from tests.waiting import wait_until
 from tools.harness.ports import free_tens
+from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.slow
 

@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.test_documents import ROOT, blocks
+from tests.documents import blocks
 from tools.harness.ports import free_tens
+from tools.harness.repository import ROOT
 
 
 @pytest.mark.slow

@@ -11,11 +11,12 @@ from urllib.request import Request, urlopen
 import pytest
 
 from examples.key_value.key_value import Store
+from tests.documents import blocks
 from tests.examples.services import running
 from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import wait_until
 from tools.harness.ports import free_ports
+from tools.harness.repository import ROOT
 from wraft.core import Call
 from wraft.testing import Replica
 from wraft.testing.conformance import StateConformance

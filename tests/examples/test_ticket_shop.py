@@ -19,11 +19,12 @@ from urllib.request import Request, urlopen
 
 import pytest
 
+from tests.documents import blocks
 from tests.examples.services import Service, running
 from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import wait_until
 from tools.harness.ports import free_tens
+from tools.harness.repository import ROOT
 from wraft.core import Role, Status
 from wraft.node._client.command_connection import call_member
 from wraft.node._errors import RequestFailed

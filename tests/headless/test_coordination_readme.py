@@ -7,9 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.documents import blocks
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wraft
-from tests.unit.test_documents import ROOT, blocks
+from tools.harness.repository import ROOT
 from wraft.node._errors import ExitCode
 
 pytestmark = only_tcp

@@ -3,36 +3,16 @@
 from __future__ import annotations
 
 import re
-import subprocess
 import sys
 from importlib import import_module
 from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import TIMEOUT
-from tests.unit.test_documents import ROOT, blocks
+from tests.documents import blocks
+from tests.headless.pytest_process import CONFTEST, run_pytest
+from tools.harness.repository import ROOT
 
-CONFIGURATION = """
-[pytest]
-anyio_mode = auto
-filterwarnings = error
-asyncio_default_fixture_loop_scope = function
-"""
-CONFTEST = """
-import asyncio
-import pytest
-
-@pytest.fixture(scope="module")
-def anyio_backend():
-    return "asyncio"
-
-@pytest.fixture(scope="module", autouse=True)
-async def no_new_tasks(anyio_backend):
-    before = {task.get_coro().__qualname__ for task in asyncio.all_tasks()}
-    yield
-    assert {task.get_coro().__qualname__ for task in asyncio.all_tasks()} <= before
-"""
 TESTS = """
 import sys
 import msgspec
@@ -155,7 +135,6 @@ async def test_spins(cluster, after_calls):
 async def test_next(raft_cluster):
     await raft_cluster(size=1, state=Counter)
 """
-UNUSED_PLUGINS = [f"-pno:{name}" for name in ("cacheprovider", "playwright", "hypothesispytest")]
 ANYIO = ("pytest.fixture", "pytest.mark.anyio")
 ASYNCIO = ("pytest_asyncio.fixture", "pytest.mark.asyncio")
 AUTO = ("pytest.fixture", "pytest.mark.filterwarnings('error')")
@@ -171,24 +150,6 @@ def with_asyncio(mode: str, scope: str = "function") -> str:
         f"-o anyio_mode=strict --asyncio-mode={mode} -o asyncio_default_test_loop_scope={scope} "
         f"-o asyncio_default_fixture_loop_scope={scope}"
     )
-
-
-def run_pytest(directory: Path, *options: str, **files: str) -> tuple[dict[str, int], str]:
-    """Run these test files. Return the number of tests for each outcome, and the output."""
-    (directory / "pytest.ini").write_text(CONFIGURATION)
-    for name, text in files.items():
-        (directory / f"{name}.py").write_text(text)
-    process = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", *UNUSED_PLUGINS, *options],
-        check=False,
-        capture_output=True,
-        text=True,
-        cwd=directory,
-        timeout=TIMEOUT,
-    )
-    summary = process.stdout.strip().splitlines()[-1]
-    outcomes = {word: int(number) for number, word in re.findall(r"(\d+) (\w+)", summary)}
-    return outcomes, process.stdout + process.stderr
 
 
 @pytest.mark.slow

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from tests.simulation.test_seeds import require, total_counts
+from tests.simulation.event_counts import require, total_counts
 from wraft.testing import PROFILES
 from wraft.testing._simulation.profiles import COMPARE_INTERVAL
 

@@ -1,32 +1,15 @@
 """The same random histories in every run. ``make nightly`` and ``make sim`` try new ones."""
 
-from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import NamedTuple
 
 import pytest
 
-from wraft.testing import PROFILES, Profile, simulate
+from tests.simulation.event_counts import require, total_counts
+from wraft.testing import PROFILES
 
 SEEDS = 150
 CHUNK = 50
-
-
-def total_counts(seeds: Iterable[int], profile: Profile | None = None) -> Counter[str]:
-    """Run these histories, and return how often each event has occurred.
-
-    :raises SimulationFailed: a history broke an invariant
-    """
-    counts: Counter[str] = Counter()
-    for seed in seeds:
-        counts.update(simulate(seed, profile=profile).counts)
-    return counts
-
-
-def require(counts: Counter[str], events: Iterable[str]) -> None:
-    """Without faults a history would prove nothing."""
-    missing = [event for event in events if not counts[event]]
-    assert not missing, f"never occurred: {missing}"
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from tests.unit.test_documents import ROOT
+from tools.harness.repository import ROOT
 
 BYPASSES = """
 import json

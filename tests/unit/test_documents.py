@@ -9,15 +9,17 @@ from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[2]
-PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
-DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
-OURS = {
-    tomllib.loads(path.read_text())["project"]["name"]: path.parent
-    for group in ("packages", "apps", "examples")
-    for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
-}
-CONSTRAINTS = "wraft-packages.txt"
+from tests.documents import (
+    CONSTRAINTS,
+    DOCUMENTS,
+    OURS,
+    TARGETS,
+    blocks,
+    commands,
+    install_commands,
+)
+from tools.harness.repository import ROOT
+
 IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport-webrtc"}
 ARCHITECTURE = ROOT / "docs/project/architecture.md"
 THREAT_MODEL = "docs/explanation/threat_model.md"
@@ -34,30 +36,10 @@ NOT_PROMISES = (
     "A page cannot prevent this",
 )
 """Phrases of the threat model that match `PROMISE`, but limit no attacker."""
-TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
 
 each_document = pytest.mark.parametrize(
     "document", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT))
 )
-
-
-def blocks(document: Path, *languages: str) -> list[str]:
-    """The fenced code blocks of `document` in one of `languages`."""
-    found = re.findall(
-        r"^```(\w*)[^\n]*\n(.*?)^```", document.read_text(), re.MULTILINE | re.DOTALL
-    )
-    return [code for language, code in found if language in languages]
-
-
-def commands(document: Path) -> list[str]:
-    """The command lines in the shell blocks and code spans of `document`."""
-    lines = [
-        line
-        for code in blocks(document, "", "sh", "bash", "shell", "console")
-        for line in code.splitlines()
-    ]
-    spans = re.findall(r"`([^`\n]+)`", document.read_text())
-    return [line.partition(" #")[0].strip().removeprefix("$ ") for line in lines] + spans
 
 
 def test_the_readme_gives_the_commands() -> None:
@@ -70,16 +52,6 @@ def test_every_target_of_make_exists(document: Path) -> None:
         target for line in commands(document) for target in re.findall(r"\bmake ([a-z-]+)\b", line)
     }
     assert named <= TARGETS
-
-
-def install_commands() -> list[str]:
-    """Each command of pip in documents, workflows, files for servers and messages."""
-    lines = [line for document in DOCUMENTS for line in commands(document)]
-    for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
-        files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
-        lines += [line for file in files for line in file.read_text().splitlines()]
-    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines)
-    return sorted({one[0].rstrip("', ") for one in found if one})
 
 
 @pytest.mark.parametrize("line", install_commands())

@@ -14,7 +14,8 @@ from hatchling.builders.wheel import WheelBuilder
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from tests.unit.test_documents import OURS, ROOT
+from tests.documents import OURS
+from tools.harness.repository import ROOT
 
 PYODIDE = {"js", "pyodide", "pyodide_js", "_pyodide"}
 PROJECTS = {name: folder for name, folder in OURS.items() if folder.parent.name != "examples"}

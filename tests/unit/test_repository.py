@@ -163,3 +163,15 @@ def test_make_looks_for_tests_in_browsers_where_they_are() -> None:
     assert marked
     for path in marked:
         assert any(ROOT / folder in path.parents for folder in folders), path
+
+
+def test_nothing_imports_from_a_test_module() -> None:
+    """What tests share belongs in a helper module, or in a fixture."""
+    statement = re.compile(r"^ *(?:from|import) tests\b(?:.*|.*\([^)]*)\btest_", re.MULTILINE)
+    importers = [
+        path.relative_to(ROOT)
+        for folder in ("tests", "tools", "benchmarks")
+        for path in (ROOT / folder).rglob("*.py")
+        if statement.search(path.read_text(encoding="utf-8"))
+    ]
+    assert importers == []

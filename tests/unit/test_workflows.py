@@ -4,7 +4,8 @@ import re
 
 import yaml
 
-from tests.unit.test_documents import ROOT, TARGETS
+from tests.documents import TARGETS
+from tools.harness.repository import ROOT
 
 WORKFLOWS = {path.stem: path.read_text() for path in ROOT.glob(".github/workflows/*.yml")}
 JOBS = {name: yaml.safe_load(text)["jobs"] for name, text in WORKFLOWS.items()}

@@ -5,14 +5,12 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import BrowserContext, expect
 
-from tests.browser.cluster.test_booking import add, take
-from tests.browser.cluster.test_keepers import MakeWorld, make_world
+from tests.browser.cluster.booking import add, take
+from tests.browser.cluster.keepers import MakeWorld
 from tests.browser.cluster.window import Window
+from tests.browser.page_scripts import TRANSLATE
 from tests.browser.processes import frozen
-from tests.browser.shell.test_view import TRANSLATE
 from tests.browser.site import Site
-
-__all__ = ["make_world"]
 
 pytestmark = pytest.mark.nightly
 

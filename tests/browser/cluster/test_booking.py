@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import BrowserContext, expect
 
 from tests.browser.accessible import SHAPES, violations
+from tests.browser.cluster.booking import add, take
 from tests.browser.cluster.window import Window
 from tests.browser.site import Site
 
@@ -48,19 +49,6 @@ def two(context: BrowserContext, introduced: Site) -> Iterator[tuple[Window, Win
     expect(other.page.get_by_role("button", name="Take: Ladder")).to_be_visible()
     yield one, other
     assert one.errors == other.errors == []
-
-
-def add(window: Window, label: str) -> None:
-    """Add a slot, as people do."""
-    window.page.get_by_label("New slot").fill(label)
-    window.page.get_by_label("New slot").press("Enter")
-
-
-def take(window: Window, label: str, name: str) -> None:
-    """Take a first slot, which asks for a name."""
-    window.page.get_by_role("button", name=f"Take: {label}").click()
-    window.by_id("own-name").fill(name)
-    window.by_id("save-person").click()
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.shell.test_storage import stored
+from tests.browser.page_scripts import stored
 
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window

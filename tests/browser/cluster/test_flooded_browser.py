@@ -13,7 +13,7 @@ from anyio.from_thread import start_blocking_portal
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.server import ServerConnection, serve
 
-from tests.unit.transport.keeper.test_floods import FLOODS, flooding
+from tests.unit.transport.keeper.floods import FLOODS, flooding
 from wraft.transport.webrtc._signalling.frames import MAX_FRAME_LENGTH
 
 if TYPE_CHECKING:

@@ -8,8 +8,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_booking import add, take
-from tests.browser.cluster.test_keepers import MakeWorld, make_world  # noqa: F401  (the fixture)
+from tests.browser.cluster.booking import add, take
+from tests.browser.cluster.keepers import MakeWorld
 from tests.browser.cluster.window import Window
 
 pytestmark = pytest.mark.nightly
@@ -48,7 +48,7 @@ def close_and_clear_storage(window: Window) -> None:
 
 
 def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
-    make_world: MakeWorld,  # noqa: F811  (the fixture)
+    make_world: MakeWorld,
     tmp_path: Path,
 ) -> None:
     world = make_world(app="booking", default_kind=True)
@@ -111,7 +111,7 @@ def test_a_booking_follows_the_person_and_the_organisers_role_the_owner_link(
 
 
 def test_a_guest_who_taps_everything_leaves_the_right_names_on_the_right_slots(
-    make_world: MakeWorld,  # noqa: F811  (the fixture)
+    make_world: MakeWorld,
 ) -> None:
     world = make_world(app="booking", default_kind=True)
     ola, ada, ben, mia, _ = world.phones
@@ -161,9 +161,7 @@ def test_a_guest_who_taps_everything_leaves_the_right_names_on_the_right_slots(
     expect_holders(ben, "Ola", "Ada", "Yours, as Ben", "Free")
 
 
-def test_only_owners_see_the_storage_choice_and_make_a_new_link(
-    make_world: MakeWorld,  # noqa: F811  (the fixture)
-) -> None:
+def test_only_owners_see_the_storage_choice_and_make_a_new_link(make_world: MakeWorld) -> None:
     world = make_world()
     ann, laptop, guest, pasted, _ = world.phones
     world.open(ann).add("Milk")

@@ -2,110 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack
-from pathlib import Path
-
 import pytest
-from playwright.sync_api import BrowserContext, expect
+from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.window import Window
+from tests.browser.cluster.keepers import NO_DIRECT_PATH, MakeWorld
 from tests.browser.processes import frozen
-from tests.browser.site import Site
-from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
-
-NO_DIRECT_PATH = """
-window.RTCPeerConnection = class extends RTCPeerConnection {
-    constructor(options) { super({ ...options, iceTransportPolicy: "relay" }); }
-    setConfiguration() {}
-};
-"""
-
-
-class Keeper:
-    """An introducer with a keeper, which can be killed and started again."""
-
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
-        self.process = IntroducerProcess()
-
-    def start(self, *options: str) -> None:
-        self.process.start("--keep", str(self.folder), *options)
-
-
-class World:
-    """A site with keepers, and the phones of five people."""
-
-    def __init__(
-        self, context: BrowserContext, site: Site, keepers: list[Keeper], app: str
-    ) -> None:
-        self.keepers = keepers
-        self.phones = [Window(context, origin, app) for origin in site.origins]
-        self.link = ""
-
-    def open(self, phone: Window, script: str = "") -> Window:
-        phone.open(self.link, script=script)
-        phone.page.set_viewport_size({"width": 390, "height": 844})
-        phone.wait_for("running")
-        self.link = phone.fragment
-        return phone
-
-    def share(self, phone: Window) -> None:
-        """Press Invite, and wait until the link works without this phone."""
-        phone.by_id("invite").click()
-        expect(phone.by_id("kind")).to_have_text("Always available")
-        expect(phone.by_id("saving")).to_contain_text("You can close this page.")
-        expect(phone.by_id("invite-link")).to_be_visible()
-        expect(phone.by_id("together")).to_be_hidden()
-        phone.picture("link")
-        phone.by_id("close-invite").click()
-
-    def begin(self, *titles: str) -> list[Window]:
-        """The first person makes a list, copies its link from the address bar, and leaves."""
-        first = self.open(self.phones[0])
-        for title in titles:
-            first.add(title)
-        expect(first.by_id("saving")).to_contain_text("You can close this page.")
-        first.wait_until_stored()
-        first.close()
-        return self.phones
-
-
-MakeWorld = Callable[..., World]
-
-
-@pytest.fixture
-def make_world(context: BrowserContext, site: Site, tmp_path: Path) -> Iterator[MakeWorld]:
-    with ExitStack() as stack:
-
-        def make(
-            count: int = 1, app: str = "todo", *, default_kind: bool = False, **settings: object
-        ) -> World:
-            """:param default_kind: let the app choose, instead of making all new lists kept"""
-            keepers = [Keeper(tmp_path / str(number)) for number in range(count)]
-            for keeper in keepers:
-                stack.callback(keeper.process.kill)
-                keeper.start()
-            site.settings(
-                **{
-                    "introducer": [keeper.process.page_url for keeper in keepers],
-                    "keepers": [keeper.process.page_keeper_url for keeper in keepers],
-                    **({} if default_kind else {"kind": "kept"}),
-                    **settings,
-                }
-            )
-            world = World(context, site, keepers, app)
-            stack.callback(check_errors, world.phones)
-            return world
-
-        yield make
-
-
-def check_errors(phones: list[Window]) -> None:
-    assert [error for phone in phones for error in phone.errors] == []
 
 
 @pytest.mark.both

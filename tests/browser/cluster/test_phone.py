@@ -67,11 +67,10 @@ LINES = "one => Math.round(one.offsetHeight / parseFloat(getComputedStyle(one).l
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("app", ["todo", "booking"])
+@pytest.mark.only_browser("chromium")  # Firefox cannot change its text size while it runs.
 def test_large_text_enlarges_the_list_and_fits_into_the_bar(
-    context: BrowserContext, introduced: Site, browser_name: str, app: str
+    context: BrowserContext, introduced: Site, app: str
 ) -> None:
-    if browser_name != "chromium":
-        pytest.skip("only Chromium can change its text size while it runs")
     phone = Window(context, introduced.origins[0], app)
     phone.open()
     page = phone.page

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_keepers import MakeWorld, make_world
+from tests.browser.cluster.keepers import MakeWorld
 from tools.harness.repository import ROOT
 from wraft.web._tools.builder.inspection import empty_view
 from wraft.web._tools.builder.project import read_app
@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
     from tests.browser.site import Site
 
-__all__ = ["make_world"]
 
 pytestmark = pytest.mark.slow
 

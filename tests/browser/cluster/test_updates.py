@@ -12,8 +12,8 @@ import pytest
 from playwright.sync_api import BrowserContext, Route, expect
 
 from tests.browser.cluster.expenses import Device, Versions
-from tests.browser.cluster.test_keepers import Keeper
-from tests.browser.cluster.test_view_link import link_to_view
+from tests.browser.cluster.keepers import Keeper
+from tests.browser.cluster.window import link_to_view
 from tests.browser.mixed.headless import Headless
 from tests.browser.processes import frozen
 from tests.browser.site import serve

@@ -6,30 +6,11 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import violations
-from tests.browser.cluster.test_booking import take
-from tests.browser.cluster.test_keepers import MakeWorld, make_world  # noqa: F401  (a fixture)
-from tests.browser.cluster.window import Window
+from tests.browser.cluster.booking import take
+from tests.browser.cluster.keepers import MakeWorld
+from tests.browser.cluster.window import Window, link_to_view
 
 pytestmark = pytest.mark.slow
-
-# ruff: noqa: F811  (tests name the fixture)
-
-
-def link_to_view(window: Window) -> str:
-    """Return the fragment of the view-only link. The dialog must show no other key with it."""
-    key = window.fragment.strip("#/")
-    window.by_id("invite").click()
-    window.by_id("link-to-view").click()
-    window.picture("invitation")
-    link = window.by_id("invite-link").input_value()
-    window.page.evaluate("() => { navigator.clipboard.writeText = async (text) => copied = text }")
-    window.by_id("copy-link").click()
-    expect(window.by_id("copy-link")).to_have_text("Copied")
-    assert window.page.evaluate("copied") == link
-    expect(window.by_id("other-windows")).to_be_hidden()
-    assert key not in link
-    window.by_id("close-invite").click()
-    return link[link.index("#") :]
 
 
 @pytest.mark.both

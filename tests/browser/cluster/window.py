@@ -233,3 +233,20 @@ class Window:
         """Wait until the list has exactly these titles, and all writes are acknowledged."""
         expect(self.items).to_have_text(list(titles))
         expect(self.pending).to_have_count(0)
+
+
+def link_to_view(window: Window) -> str:
+    """Return the fragment of the view-only link. The dialog must show no other key with it."""
+    key = window.fragment.strip("#/")
+    window.by_id("invite").click()
+    window.by_id("link-to-view").click()
+    window.picture("invitation")
+    link = window.by_id("invite-link").input_value()
+    window.page.evaluate("() => { navigator.clipboard.writeText = async (text) => copied = text }")
+    window.by_id("copy-link").click()
+    expect(window.by_id("copy-link")).to_have_text("Copied")
+    assert window.page.evaluate("copied") == link
+    expect(window.by_id("other-windows")).to_be_hidden()
+    assert key not in link
+    window.by_id("close-invite").click()
+    return link[link.index("#") :]

@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Locator, expect
 
 from tests.browser.accessible import SHAPES, violations
-from tests.browser.cluster.test_keepers import Keeper
+from tests.browser.cluster.keepers import Keeper
 from tests.browser.cluster.window import Window
 from tests.browser.shell.conftest import python_held
 from tests.browser.site import Site, serve
@@ -169,10 +169,9 @@ def test_a_lazy_route_shows_pending_changes_when_a_first_visit_goes_offline(
     expect(ann.page.get_by_text("€42.00, split equally")).to_be_visible()
 
 
+@pytest.mark.only_browser("chromium")  # The example's tests launch Chromium.
 def test_the_tests_of_the_example_pass(
-    project: Path, browser_name: str, browser_type_launch_args: dict[str, Any]
+    project: Path, browser_type_launch_args: dict[str, Any]
 ) -> None:
-    if browser_name != "chromium":
-        pytest.skip("The recipe uses Chromium")
     (project / "conftest.py").write_text(CONFTEST.format(browser_type_launch_args))
     subprocess.run([sys.executable, "-m", "pytest"], cwd=project, check=True)

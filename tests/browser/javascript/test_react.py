@@ -11,9 +11,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import BrowserContext, Locator, expect
 
-from tests.browser.cluster.test_keepers import Keeper
-from tests.browser.cluster.test_view_link import link_to_view
-from tests.browser.cluster.window import Window
+from tests.browser.cluster.keepers import Keeper
+from tests.browser.cluster.window import Window, link_to_view
 from tests.browser.javascript.projects import edit, seats
 from tests.browser.shell.conftest import python_held
 from tests.browser.site import serve

@@ -5,8 +5,6 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -15,6 +13,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.console import collect_errors
+from tests.browser.recipes import INTRODUCER, run
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
@@ -23,7 +22,6 @@ from wraft.core import Config
 
 pytestmark = pytest.mark.nightly
 
-INTRODUCER = "ws://localhost:8000/v1"
 KEEPER = "ws://localhost:8000/keeper/v1"
 EXAMPLE = ROOT / "examples/pyscript"
 GUIDE = blocks_of((ROOT / "docs/how_to/join_from_a_page.md").read_text())
@@ -64,11 +62,6 @@ await run("KEY", BroadcastChannel.new("claps").postMessage)
 </script>"""
 
 Open = Callable[[str], Page]
-
-
-def run(script: str, folder: Path) -> None:
-    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    subprocess.run(["sh", "-ec", script], cwd=folder, env={**os.environ, "PATH": path}, check=True)
 
 
 @pytest.fixture

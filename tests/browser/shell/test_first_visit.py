@@ -14,8 +14,8 @@ from websockets.http11 import Request
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
+from tests.browser.page_scripts import from_snapshot
 from tests.browser.shell.conftest import python_held, wait_for
-from tests.browser.shell.test_snapshot import from_snapshot
 from tests.browser.todo.window import TodoWindow
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT

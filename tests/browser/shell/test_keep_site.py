@@ -11,6 +11,7 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.cluster.window import Window
 from tests.browser.console import collect_errors
+from tests.browser.page_scripts import INSTALL
 from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
 from wraft.web._tools.builder.serve import _TYPES
@@ -33,11 +34,6 @@ INSTALLATIONS = """async () => {
     });
 }"""
 
-INSTALL = """async () => {
-    const { installing } = await navigator.serviceWorker.register("/sw.js");
-    if (!installing) return "redundant";
-    return new Promise((done) => { installing.onstatechange = () => done(installing.state); });
-}"""
 LATE_ANSWER = """
 const { update } = ServiceWorkerRegistration.prototype;
 const answered = new Promise((done) => { window.answer = done; });

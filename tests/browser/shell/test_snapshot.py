@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import BrowserContext, ConsoleMessage, Page, Route
 
+from tests.browser.page_scripts import from_snapshot
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
@@ -61,10 +62,6 @@ def python_page(context: BrowserContext, site: Site) -> Iterator[Page]:
 
 def run(page: Page, code: str) -> str:
     return str(page.evaluate("code => python.runPython(code)", code))
-
-
-def from_snapshot(page: Page) -> bool:
-    return bool(page.evaluate("performance.getEntriesByName('raft-snapshot').length"))
 
 
 @pytest.mark.both

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.browser.page_scripts import stored
 from tests.browser.processes import frozen
 from tests.browser.shell.conftest import OpenPage, fact, start, until, wait_for
 from tests.browser.site import Site
@@ -27,10 +26,6 @@ REMOVE_FILLERS = """() => {
         if (name.startsWith("filler")) localStorage.removeItem(name);
 }"""
 
-STORED = """async () => {
-    const databases = await indexedDB.databases();
-    return {...localStorage, ...Object.fromEntries(databases.map(({name}) => [name, "database"]))};
-}"""
 
 DELETE_DATABASES = """async (suffix) => {
     for (const {name} of await indexedDB.databases())
@@ -66,13 +61,6 @@ window.dropConnections = (withEvent) => {
 };
 """
 """Lets a test close all connections to IndexedDB, as Safari does in a background tab."""
-
-
-def stored(page: Page) -> Any:
-    """The origin's local storage without the person's name, and the names of its databases."""
-    found = page.evaluate(STORED)
-    found.pop("raft-person", None)
-    return found
 
 
 def test_only_one_tab_runs_a_member_and_the_newest_one_takes_over(

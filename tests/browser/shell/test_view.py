@@ -12,6 +12,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.console import collect_errors
+from tests.browser.page_scripts import TRANSLATE
 from tests.browser.site import Site
 
 pytestmark = [pytest.mark.slow, pytest.mark.both]
@@ -25,23 +26,6 @@ window.source = await (await fetch("/view_page.py")).text();
 document.title = "ready";
 </script>"""
 
-TRANSLATE = """() => {
-    const translate = () => {
-        const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-        const texts = [];
-        while (walker.nextNode()) texts.push(walker.currentNode);
-        for (const text of texts) {
-            if (!text.data.trim() || text.parentNode.closest("font, script, textarea")) continue;
-            const font = document.createElement("font");
-            font.appendChild(document.createElement("font")).append(`«${text.data}»`);
-            text.replaceWith(font);
-        }
-    };
-    window.translator = new MutationObserver(translate);
-    translator.observe(document.body, { childList: true, subtree: true });
-    translate();
-}"""
-"""Replaces all texts, now and later, in the way of Chrome's translation."""
 
 RANDOM_TRANSLATED_VIEWS = """async (script) => {
     const { mount } = await import(script);
@@ -250,9 +234,8 @@ def test_what_a_form_gives_can_be_given_back(page: Page) -> None:
     assert calls(page)[1] == ["None", "09:30:00", "2026-03-04 18:00:00", [1, 10]]
 
 
-def test_an_input_method_is_not_disturbed(page: Page, browser_name: str) -> None:
-    if browser_name != "chromium":
-        pytest.skip("Only Chromium lets a test compose text")
+@pytest.mark.only_browser("chromium")  # A test cannot compose text in Firefox.
+def test_an_input_method_is_not_disturbed(page: Page) -> None:
     page.get_by_label("Echo").focus()
     keyboard = page.context.new_cdp_session(page)
     for text in ("k", "ka"):

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.browser.join.test_join import INTRODUCER, run
 from tests.browser.killable import KillableBrowser
+from tests.browser.recipes import INTRODUCER, run
 from tests.docs.follow import blocks_of
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT

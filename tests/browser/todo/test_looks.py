@@ -151,9 +151,8 @@ def test_every_state_fits_into_a_narrow_window(
     assert window.page.evaluate("document.documentElement.scrollWidth") <= 320
 
 
+@pytest.mark.only_browser("chromium")  # Playwright cannot emulate fingers in Firefox.
 def test_fingers_can_touch_every_control(window: TodoWindow) -> None:
-    if window.in_firefox:
-        pytest.skip("Playwright cannot emulate fingers in Firefox")
     items(window)
     window.destroy(1)
     expect(window.undo).to_be_visible()

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 import pytest
 from playwright.sync_api import Locator, expect
 
-from tests.browser.todo.test_remote_changes import add, complete, remove
+from tests.browser.todo.commands import add, complete, remove
 from tests.browser.todo.window import TodoWindow
 from tests.waiting import wait_until
 
@@ -30,10 +30,8 @@ def ids(window: TodoWindow) -> Iterator[list[str]]:
 
 
 @pytest.fixture
-def tap(window: TodoWindow, browser_name: str) -> Iterator[Tap]:
-    """Touches the screen."""
-    if browser_name != "chromium":
-        pytest.skip("only Chromium can touch a page that was opened for a mouse")
+def tap(window: TodoWindow) -> Iterator[Tap]:
+    """Touches the screen. Only Chromium can do that in a page that was opened for a mouse."""
     devtools = window.page.context.new_cdp_session(window.page)
 
     def touch(point: Point) -> None:
@@ -59,6 +57,7 @@ def aim(window: TodoWindow, control: Locator) -> Point:
 
 
 @pytest.mark.parametrize("control", [".toggle", ".destroy"])
+@pytest.mark.only_browser("chromium")
 def test_a_tap_on_a_row_that_has_just_moved_there_is_ignored(
     window: TodoWindow, ids: list[str], tap: Tap, control: str
 ) -> None:
@@ -73,6 +72,7 @@ def test_a_tap_on_a_row_that_has_just_moved_there_is_ignored(
     assert [command["id"] for command in window.proposed] == [ids[2]]
 
 
+@pytest.mark.only_browser("chromium")
 def test_a_tap_on_a_row_that_has_stayed_works(window: TodoWindow, ids: list[str], tap: Tap) -> None:
     point = aim(window, window.toggle(1))
     window.remote(remove(ids[2]))
@@ -81,6 +81,7 @@ def test_a_tap_on_a_row_that_has_stayed_works(window: TodoWindow, ids: list[str]
     window.expect_completed(False, True, False)
 
 
+@pytest.mark.only_browser("chromium")
 def test_a_tap_for_a_row_does_not_clear_the_completed_items(
     window: TodoWindow, ids: list[str], tap: Tap
 ) -> None:
@@ -94,6 +95,7 @@ def test_a_tap_for_a_row_does_not_clear_the_completed_items(
     window.expect_proposed()
 
 
+@pytest.mark.only_browser("chromium")
 def test_a_row_that_comes_from_far_below_is_not_hit(
     window: TodoWindow, ids: list[str], tap: Tap
 ) -> None:
@@ -133,6 +135,7 @@ def test_a_resting_mouse_neither_ticks_nor_edits_the_row_that_moves_under_it(
     ],
 )
 @pytest.mark.usefixtures("ids")
+@pytest.mark.only_browser("chromium")
 def test_four_quick_ticks_count_while_a_partner_removes_other_items(
     window: TodoWindow,
     tap: Tap,

@@ -1,24 +1,9 @@
 """Changes by other windows appear, and do not disturb what the user does in this one."""
 
-from typing import Any
-
 from playwright.sync_api import expect
 
+from tests.browser.todo.commands import add, complete, remove
 from tests.browser.todo.window import TodoWindow
-
-OTHER = "f" * 16
-
-
-def add(title: str, id: str = OTHER) -> dict[str, Any]:  # noqa: A002  the field's name
-    return {"type": "add", "id": id, "title": title}
-
-
-def complete(id: str) -> dict[str, Any]:  # noqa: A002  the field's name
-    return {"type": "set_completed", "id": id, "completed": True}
-
-
-def remove(id: str) -> dict[str, Any]:  # noqa: A002  the field's name
-    return {"type": "remove", "id": id}
 
 
 def selection(window: TodoWindow) -> list[int]:

@@ -12,7 +12,7 @@ from playwright.sync_api import expect
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 
-from tests.browser.cluster.test_keepers import MakeWorld, make_world
+from tests.browser.cluster.keepers import MakeWorld
 from tests.browser.site import Site, python_config
 from tests.pyodide.inside import ARGUMENTS, PACKAGES, SEEDS, UNITS
 from tests.waiting import TIMEOUT
@@ -21,7 +21,6 @@ from tools.in_pyodide import bundle
 if TYPE_CHECKING:
     from selenium.webdriver import WebKitGTK
 
-__all__ = ["make_world"]
 
 PATIENCE = 600
 """Seconds until the core's tests count as hanging."""

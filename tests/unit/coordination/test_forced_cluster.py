@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
 from copy import copy
-from random import Random
 from typing import Any
 from unittest.mock import patch
 
 import pytest
 
+from tests.unit.coordination.client.members import client_of
 from tests.unit.core.cluster import A, B, node_with
-from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import (
     Cluster,
@@ -23,7 +20,6 @@ from wraft.coordination import (
 from wraft.core import Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.recovery import force_new_cluster, restore_backup
-from wraft.node import Client
 
 
 def node_of(
@@ -88,20 +84,6 @@ async def test_the_jump_happens_once_and_on_all_members_alike() -> None:
         await node.admin.change_members(remove=[B])
     async with node_of(storage) as node:
         assert (await Cluster(node).entry("a")).revision == revision
-
-
-@asynccontextmanager
-async def client_of(node: Node[Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
-    """Return the calls of a client, and what moves it to another node."""
-    client = Client(Coordination, data_directory="")
-    client._connector = links = MemoryConnector([node], Random(1))
-
-    def move(other: Node[Any]) -> None:
-        links._servers = MemoryConnector([other], Random(1))._servers
-        links.break_link()
-
-    async with client:
-        yield Cluster(client), move
 
 
 async def test_running_programs_are_told() -> None:

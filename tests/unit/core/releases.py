@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from wraft.core._releasing.folder import write_files
 from wraft.core._state_machine.code import extract
-from wraft.core._state_machine.releases import RELEASES
+from wraft.core._state_machine.releases import RELEASES, releases_of
 from wraft.core._state_machine.sources import Sources
 
 _STATE = """
@@ -141,3 +141,9 @@ def builds_in(folder: Path) -> Iterator[Builds]:
         sys.path.remove(str(folder))
         for name in [name for name in sys.modules if name.startswith("generated_")]:
             del sys.modules[name]
+
+
+def disguise(kind: type, original: type) -> None:
+    """Give a class the fingerprint of another, as if only a dependency had changed."""
+    releases, model = releases_of(kind), releases_of(original)
+    releases.own, releases.usable = model.own, model.usable

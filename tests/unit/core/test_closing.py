@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from tests.unit.core.cluster import node_with
-from tests.unit.core.test_keepers import CONFIG
+from tests.unit.core.kept_cluster import CONFIG
 from tests.waiting import eventually
 from wraft.core import Context, Environment, Node, NoLeader, OperationRefused
 from wraft.core._types import CLOSED

@@ -28,7 +28,7 @@ import msgspec
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.state_machine.test_context import Large
+from tests.unit.core.state_machine.large import Large
 from wraft.core import Context, Refused, command
 from wraft.core._determinism import StateChecks
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError

@@ -6,9 +6,9 @@ import pytest
 
 from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import B, follower_of, items, leader_of, member, three
-from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, Client
+from tests.unit.core.driver.proposals_rig import DONE, FIRST, RETRY, TIMEOUT, Client
+from tests.unit.core.summing import summing
 from tests.unit.core.support import lowered
-from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
 from wraft.core._state_machine.sessions import Outcome, decode_session_commands
 from wraft.core._wire.messages import APPLIED, EXPIRED, Answer

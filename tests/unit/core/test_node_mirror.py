@@ -15,9 +15,9 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.careless import DEFAULTS, WRONG_VALUES, Careless, Item, texts
+from tests.unit.core.kept_cluster import Devices, enter
 from tests.unit.core.releases import Code, builds_in, data_of
-from tests.unit.core.test_node_releases import Devices, enter
-from tests.unit.core.test_node_replay import RECORDED, Site
+from tests.unit.core.replay import RECORDED, Site
 from tests.waiting import eventually
 from wraft.core import Context, Node, Refused, Viewer, command
 from wraft.core.errors import InvalidState, OutcomeUnknown, StateFailed

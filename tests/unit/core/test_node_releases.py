@@ -2,8 +2,8 @@
 
 import fnmatch
 import sys
-from collections.abc import AsyncIterator, Iterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from collections.abc import Iterator
+from contextlib import AsyncExitStack
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -12,8 +12,8 @@ import anyio
 import pytest
 from msgspec.structs import replace
 
+from tests.unit.core.kept_cluster import CONFIG, Devices, enter
 from tests.unit.core.releases import Builds, Code, builds_in, data_of
-from tests.unit.core.test_keepers import CONFIG, People
 from tests.waiting import eventually
 from wraft.core import Node, Refused, Viewer, prepare_bootstrap
 from wraft.core._state_machine.releases import releases_of
@@ -32,32 +32,6 @@ BROKEN = Code(renames=1, fault="raise KeyError('oops')")
 def builds(tmp_path: Path) -> Iterator[Builds]:
     with builds_in(tmp_path) as made:
         yield made
-
-
-class Devices(People):
-    """Pages. Each is killed at the end of its visit, so the next one replays its log."""
-
-    @asynccontextmanager
-    async def open(self, name: str, app: Any) -> AsyncIterator[Node[Any]]:
-        is_first = not self.storages
-        async with Node(
-            app(),
-            node_id=name,
-            storage=self.storages.setdefault(name, MemoryStorage()),
-            transport=self.network.transport(),
-            config=replace(self.config, switch_immediately=True),
-            bootstrap=is_first,
-        ) as node:
-            yield node
-            await anyio.sleep(1)  # until it has stored its commit index
-            node.halt(Refused("killed"))
-
-
-async def enter(node: Node[Any], command: Any) -> Any:
-    """Propose a command as a page does. Return its result or its error."""
-    ended: list[Any] = []
-    node.enqueue(command, ended.append)
-    return (await eventually(lambda: ended))[0]
 
 
 async def enter_three(node: Node[Any]) -> None:

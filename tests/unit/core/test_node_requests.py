@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Sequence
 import anyio
 import anyio.lowlevel
 import pytest
-from msgspec import Struct
 
 from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import (
@@ -17,12 +16,12 @@ from tests.unit.core.cluster import (
     items,
     leader_of,
     member,
-    node_with,
     three,
 )
+from tests.unit.core.summing import summing
 from tests.unit.core.support import lowered
 from tests.waiting import eventually
-from wraft.core import Config, Context, Node, Role
+from wraft.core import Config, Role
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.sessions import Outcome
 from wraft.core._state_machine.state_machine import StateMachine
@@ -36,24 +35,6 @@ from wraft.core.errors import (
     StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-
-
-class Sum(Struct):
-    """Refuses numbers above 9, and returns a text for 5, against its annotation."""
-
-    total: int = 0
-
-    def apply(self, command: int, context: Context) -> int:
-        if command > 9:
-            raise ValueError(f"{command} is too much")
-        if command == 5:
-            return "five"  # type: ignore[return-value]
-        self.total += command
-        return self.total
-
-
-def summing() -> Node[Sum]:
-    return node_with(Sum(), bootstrap=True)
 
 
 def value(store: KeyValue) -> str | None:

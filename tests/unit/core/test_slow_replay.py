@@ -10,7 +10,7 @@ import anyio
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.test_keepers import People
+from tests.unit.core.kept_cluster import People
 from tests.waiting import eventually
 from wraft.core import Config, Context, Node, Refused, command
 from wraft.core._state_machine.releases import releases_of

@@ -4,7 +4,7 @@ from typing import ClassVar
 
 from msgspec import Struct
 
-from tests.unit.core.test_keepers import People
+from tests.unit.core.kept_cluster import People
 from tests.waiting import eventually
 from wraft.core import Context, Node, Viewer, command
 from wraft.core._consensus.configuration import Configuration, encode_configuration

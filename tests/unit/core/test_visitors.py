@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import CONFIG, Items, People
+from tests.unit.core.kept_cluster import CONFIG, Items, People
 from tests.waiting import eventually
 from wraft.core import Node
 

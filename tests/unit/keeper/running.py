@@ -13,6 +13,7 @@ from tools.harness.keeper_client import TIMEOUT, KeeperClient
 from wraft.core import Config, Context, Node
 from wraft.core.memory import MemoryStorage
 from wraft.introducer import Server
+from wraft.keeper import Limits
 from wraft.transport.common import Kind, new_key
 from wraft.transport.keeper._frames import Rejection
 from wraft.transport.keeper.native import NativeKeeperTransport
@@ -24,6 +25,7 @@ CONFIG = Config(
     propose_timeout=60,
     storage_timeout=60,
 )
+LIMITS = Limits(copy_bytes=10**9, total_bytes=10**12, address_copies=1, days=30, room_members=2)
 
 
 def keeper(location: Path | str, *options: str, **limits: float) -> Server:

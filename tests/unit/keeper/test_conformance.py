@@ -9,6 +9,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from tests.unit.keeper.running import LIMITS
 from wraft.core._keeper import Keeper, KeeperRequest, KeeperState, MemoryKeeperStorage
 from wraft.core._types import COMMAND, NOOP, Entry
 from wraft.core._wire.messages import AppendEntries, FetchLog, Header, InstallSnapshot, RequestVote
@@ -17,7 +18,6 @@ from wraft.keeper import _copies as copies
 from wraft.keeper._copies import COPY_BYTES, ROW_BYTES, RejectionError, StoredCopy, Transaction
 from wraft.keeper._group_commit import open_database
 
-LIMITS = Limits(copy_bytes=10**9, total_bytes=10**12, address_copies=1, days=30, room_members=2)
 ROOMS = (b"a" * 32, b"b" * 32)
 HEADER = Header("cluster")
 

@@ -8,8 +8,7 @@ from random import Random
 
 import pytest
 
-from tests.unit.keeper.running import keeper
-from tests.unit.keeper.test_conformance import LIMITS
+from tests.unit.keeper.running import LIMITS, keeper
 from tools.harness.keeper_client import KeeperClient
 from wraft.cli import main
 from wraft.core._keeper import KeeperRequest

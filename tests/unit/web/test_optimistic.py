@@ -8,7 +8,7 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.web.fake_page import FakePage
-from tests.unit.web.shell.test_window_member import make_member
+from tests.unit.web.member_room import make_member
 from wraft.core import Call, Context, Node, Refused, command
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.web import App, Room

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
+from random import Random
 from typing import Any, TypeAlias
 
 from tests.unit.core.cluster import A, B, C, node_with
+from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Node
 from wraft.core.memory import MemoryNetwork
+from wraft.node import Client
 
 Member: TypeAlias = Node[Coordination]
 
@@ -86,3 +89,23 @@ class Proxy(_Untyped):  # type: ignore[misc]
 def name_of(command: object) -> str:
     """Return the name of a command's method."""
     return type(command).__name__
+
+
+async def revoke(node: Node[Any]) -> None:
+    """End the only lease, as the leader does when its time is over."""
+    (claim_id,) = node.state.claims
+    await node.propose(Coordination.release(claim_id))
+
+
+@asynccontextmanager
+async def client_of(node: Node[Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
+    """Return the calls of a client, and what moves it to another node."""
+    client = Client(Coordination, data_directory="")
+    client._connector = links = MemoryConnector([node], Random(1))
+
+    def move(other: Node[Any]) -> None:
+        links._servers = MemoryConnector([other], Random(1))._servers
+        links.break_link()
+
+    async with client:
+        yield Cluster(client), move

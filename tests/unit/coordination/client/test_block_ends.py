@@ -7,8 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.coordination.client.members import Proxy, member, name_of, three
-from tests.unit.coordination.client.test_leases import revoke
+from tests.unit.coordination.client.members import Proxy, member, name_of, revoke, three
 from tests.waiting import eventually
 from wraft.coordination import Cluster, LockLost
 from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped

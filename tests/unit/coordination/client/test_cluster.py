@@ -6,8 +6,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from tests.unit.coordination.client.members import alone, member
-from tests.unit.coordination.test_forced_cluster import client_of
+from tests.unit.coordination.client.members import alone, client_of, member
 from wraft.coordination import Conflict, Entry
 from wraft.coordination._state import MAX_DELETED, MAX_KEY_BYTES
 from wraft.core import NoLeader, OutcomeUnknown, Refused

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from tests.unit.coordination.client.members import Proxy, member, name_of
-from wraft.coordination import Cluster, Coordination, LockLost
+from tests.unit.coordination.client.members import Proxy, member, name_of, revoke
+from wraft.coordination import Cluster, LockLost
 from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped
 
 
@@ -24,12 +24,6 @@ class Unreliable(Proxy):
             self.failing.remove(name_of(command))
             raise NoLeader("no leader was found in time")
         return await super().propose(command)
-
-
-async def revoke(node: Node[Any]) -> None:
-    """End the only lease, as the leader does when its time is over."""
-    (claim_id,) = node.state.claims
-    await node.propose(Coordination.release(claim_id))
 
 
 async def test_a_lock_is_given_back_when_there_is_a_leader_again() -> None:

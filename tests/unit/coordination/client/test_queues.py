@@ -6,8 +6,7 @@ import asyncio
 
 import pytest
 
-from tests.unit.coordination.client.members import Members, three
-from tests.unit.coordination.test_forced_cluster import client_of
+from tests.unit.coordination.client.members import Members, client_of, three
 from wraft.coordination import LockLost, Queue
 
 

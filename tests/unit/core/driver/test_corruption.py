@@ -6,8 +6,8 @@ from itertools import pairwise
 import pytest
 from msgspec.structs import replace
 
+from tests.unit.core.releases import disguise
 from tests.unit.core.rig import alone
-from tests.unit.core.test_node_replay import disguise
 from wraft.core import Context, RaftError
 from wraft.core._driver.corruption import CorruptionCheck, judge
 from wraft.core._state_machine.state_machine import StateMachine

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from msgspec import Struct
 
+from tests.unit.core.state_machine.large import Large
 from tests.unit.core.state_machine.table import Table
 from wraft.core import CommandFailed, Context, Refused, StableRandom, command
 from wraft.core._state_machine.sessions import encode_timer_entry
@@ -292,39 +293,6 @@ def test_a_rollback_repeats_the_same_random_numbers() -> None:
     with pytest.raises(Refused):
         table.propose(Table.play(99))
     assert (table.state.players["me"].hand, table.state.players["me"].card) == (hand, None)
-
-
-class Large:
-    """Counts what it is asked to do."""
-
-    mirror = False
-
-    def __init__(self) -> None:
-        self.total = 0
-        self.calls: Counter[str] = Counter()
-        self.broken = ""
-
-    def apply(self, add: int, context: Context) -> None:
-        self._count("apply")
-        self.total += add
-        if add < 0:
-            raise Refused("negative")
-
-    def on_forced(self, forced_at: int) -> None:
-        self.total += forced_at
-
-    def snapshot(self) -> bytes:
-        self._count("snapshot")
-        return self.total.to_bytes(100_000)
-
-    def restore(self, data: bytes) -> None:
-        self._count("restore")
-        self.total = int.from_bytes(data)
-
-    def _count(self, name: str) -> None:
-        self.calls[name] += 1
-        if name == self.broken:
-            raise OSError(name)
 
 
 def refuse(large: Replica[Large]) -> None:

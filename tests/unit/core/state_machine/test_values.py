@@ -29,8 +29,8 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec import Struct, field
 
+from tests.unit.core.replay import Site
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
-from tests.unit.core.test_node_replay import Site
 from wraft.core import Context, Refused, command
 from wraft.core._state_machine.values import difference
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, OutcomeUnknown

@@ -6,13 +6,16 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
+from tests.unit.core.cluster import QUICK
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from wraft.core import State
+from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, Member
 from wraft.transport.tcp import TcpTransport
 
 KEY = "0123456789abcdef" * 2
+ID = "a" * 16
 
 
 class Members:
@@ -65,3 +68,11 @@ async def cluster(size: int = 1, state: Callable[[], State] = Store) -> AsyncIte
         yield members
     finally:
         await members.close()
+
+
+@asynccontextmanager
+async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any]]:
+    async with Member(
+        Store(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
+    ) as member:
+        yield member

@@ -3,40 +3,26 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from copy import copy
-from typing import Any
 
 import pytest
 
-from tests.unit.core.cluster import QUICK
-from tests.unit.node.client.members import KEY, cluster
+from tests.unit.node.client.members import ID, cluster, member_at
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.core import NoLeader
 from wraft.core.memory import MemoryStorage
 from wraft.core.recovery import force_new_cluster
-from wraft.node import ALL_RIGHTS, Client, Member
+from wraft.node import ALL_RIGHTS, Client
 
 pytestmark = pytest.mark.real_clock
-
-ID = "a" * 16
 
 
 @pytest.fixture
 def address() -> str:
     (port,) = free_ports(1)
     return f"127.0.0.1:{port}"
-
-
-@asynccontextmanager
-async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any]]:
-    async with Member(
-        Store(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
-    ) as member:
-        yield member
 
 
 async def forced_from(storage: MemoryStorage) -> MemoryStorage:

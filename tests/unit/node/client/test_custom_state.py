@@ -13,12 +13,13 @@ from unittest.mock import Mock, patch
 import pytest
 from msgspec import Struct
 
+from tests.documents import blocks
 from tests.unit.core.tills import NewTill, Till, as_releases
 from tests.unit.node.client.members import Members, cluster
-from tests.unit.node.member.test_requests import failure, result
+from tests.unit.node.member.members import failure, result
 from tests.unit.node.store import Store
-from tests.unit.test_documents import ROOT, blocks
 from tests.waiting import eventually
+from tools.harness.repository import ROOT
 from wraft.core import Config, Context, QueryFailed, Refused, TooLarge, command, query
 from wraft.core.errors import InvalidState
 from wraft.core.unstable import releases_of

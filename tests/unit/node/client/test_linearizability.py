@@ -8,12 +8,7 @@ from random import Random
 import pytest
 
 from tests.unit.coordination.client.members import three
-from tests.unit.coordination.test_linearizability import (
-    OPERATIONS,
-    cut_off_leaders,
-    newest_term,
-    use,
-)
+from tests.unit.coordination.workload import OPERATIONS, cut_off_leaders, newest_term, use
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster, Coordination
 from wraft.node import Client

@@ -13,8 +13,7 @@ from unittest.mock import AsyncMock
 import msgspec
 import pytest
 
-from tests.unit.node.client.members import cluster
-from tests.unit.node.client.test_cluster_identity import member_at
+from tests.unit.node.client.members import cluster, member_at
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from tools.harness.ports import free_ports

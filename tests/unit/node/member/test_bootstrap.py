@@ -7,7 +7,7 @@ import pytest
 
 from tests.keyvalue import KeyValue
 from tests.unit.core.cluster import A, B, C
-from tests.unit.node.member.test_member import make_member
+from tests.unit.node.member.members import make_member
 from tests.waiting import eventually
 from wraft.core import NoLeader, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from tests.keyvalue import KeyValue
 from tests.unit.core.tills import as_releases
-from wraft.core import Config, Context, InvalidConfig, Node, name_of
+from tests.unit.node.member.members import FAST, KEY, make_member
+from wraft.core import Context, InvalidConfig, Node, name_of
 from wraft.core._types import CLOSED
 from wraft.core.errors import InvalidState
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -23,15 +24,7 @@ from wraft.testing.conformance._waiting import until
 from wraft.transport.common import new_member_id
 from wraft.transport.common.unstable import is_member_name
 
-KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"
-FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
-
-
-def make_member(key: str = KEY, **options: Any) -> Member[Any]:
-    """Make a member that is alone in its network, unless `options` has a transport."""
-    options.setdefault("transport", MemoryNetwork().transport())
-    return Member(KeyValue(), key, config=FAST, **options)
 
 
 async def test_three_members_form_a_cluster() -> None:

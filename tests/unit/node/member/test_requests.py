@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -13,24 +12,22 @@ import msgspec
 import pytest
 
 from tests.keyvalue import KeyValue
-from wraft.core import Config, Context, RaftError, State
+from tests.unit.node.member.members import failure, result
+from wraft.core import Config, Context, State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.node import ALL_RIGHTS, Member, NodeError
-from wraft.node._errors import ExitCode, RequestFailed, exit_code_of, name_of_error
+from wraft.node import Member
+from wraft.node._errors import ExitCode
 from wraft.node._member.requests import (
     ChangeMembers,
     GetState,
     GetStatus,
     Propose,
-    Request,
     TakeSnapshot,
     Transfer,
 )
-from wraft.node._service.rights import Caller
 from wraft.testing.conformance._waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
-OPERATOR = Caller("", "a test", ALL_RIGHTS)
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
@@ -54,18 +51,6 @@ async def member() -> AsyncIterator[Member[Any]]:
     """The only member of a key/value store."""
     async with make_member(KeyValue()) as member:
         yield member
-
-
-async def result(member: Member[Any], request: Request[Any]) -> Any:
-    response = await request.run(member, OPERATOR)
-    return json.loads(response) if isinstance(response, bytes) else response
-
-
-async def failure(member: Member[Any], request: Request[Any]) -> RequestFailed:
-    with pytest.raises((RaftError, NodeError)) as caught:
-        await request.run(member, OPERATOR)
-    error = caught.value
-    return RequestFailed(exit_code_of(error), name_of_error(error), str(error))
 
 
 def propose(command: Any, seconds: float = 10) -> Propose:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from itertools import pairwise
 from typing import Any
 
 import pytest
 
 from tests.unit.coordination.client.members import member
+from tests.unit.node.service.serving import NOTHING, SLOW, serve, slow_down
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from wraft.core import Admin
@@ -20,11 +20,6 @@ from wraft.node._service import messages as m
 from wraft.node._service.client_server import ClientServer
 from wraft.node._service.queries import Queries
 from wraft.node._service.rights import Caller
-
-SLOW = 0.05
-"""Virtual seconds that an expensive query takes."""
-NOTHING = m.digest_of(m.encode(None))
-"""A watch that has seen this waits until its key exists."""
 
 
 class Connection:
@@ -47,28 +42,6 @@ class Connection:
         for number in range(count):
             ask = m.Ask(number, m.encode(query), wait, type(query).__name__, NOTHING)
             self.served.on_message(m.encode(ask))
-
-
-def serve(node: Any) -> ClientServer:
-    owner: Any = type("Owner", (), {"node": node})
-    server = owner.client_server = ClientServer(
-        lambda data, caller: r.handle_request(owner, data, caller)
-    )
-    server.start(node, ())
-    return server
-
-
-def slow_down(patch: pytest.MonkeyPatch, owner: object, name: str) -> list[float]:
-    """Make a function expensive, and return the times of its calls."""
-    function, calls = getattr(owner, name), []
-
-    def slow(*arguments: object) -> object:
-        calls.append(time.monotonic())
-        time.sleep(SLOW)
-        return function(*arguments)
-
-    patch.setattr(owner, name, slow)
-    return calls
 
 
 @pytest.mark.parametrize("kind", ["query", "watch", "request"])

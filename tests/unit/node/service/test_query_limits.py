@@ -16,7 +16,7 @@ import msgspec
 import pytest
 
 from tests.unit.coordination.client.members import member
-from tests.unit.node.service.test_limits import serve, slow_down
+from tests.unit.node.service.serving import serve, slow_down
 from tests.waiting import eventually
 from wraft.core import Context, Node, QueryFailed, command, query
 from wraft.core._state_machine import codec

@@ -17,7 +17,7 @@ import pytest
 
 from tests.unit.coordination.client.members import member
 from tests.unit.node.client.memory_links import MemoryConnector
-from tests.unit.node.service.test_limits import NOTHING
+from tests.unit.node.service.serving import NOTHING
 from tests.unit.node.store import Store
 from tests.waiting import eventually
 from wraft.core import Context, Node, command

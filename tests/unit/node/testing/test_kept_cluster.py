@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from tests.keyvalue import KeyValue
-from tests.unit.core.test_keepers import Items
+from tests.unit.core.kept_cluster import Items
 from wraft.node.testing import LocalCluster
 
 pytestmark = pytest.mark.real_clock

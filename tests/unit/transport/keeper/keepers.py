@@ -9,16 +9,16 @@ from typing import Any, Self
 from websockets.asyncio.server import ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 
-from tests.unit.core.test_keepers import CONFIG, Items
+from tests.unit.core.kept_cluster import CONFIG, Items
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.core import Node
+from wraft.core import Node, Viewer
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
 from wraft.transport.common import ConnectionSettings, Kind, new_key, new_member_id
-from wraft.transport.keeper import KeeperEvent, KeeperInfo
+from wraft.transport.keeper import KeeperEvent, KeeperInfo, SourceStatus, follow, view_key_of
 from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper.native import NativeKeeperTransport
+from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
 
 SETTINGS = ConnectionSettings(ping_interval=0.05, dead_after=60)
 LIMITS = Limits(copy_bytes=2**24, total_bytes=2**28, address_copies=9, days=30, room_members=9)
@@ -211,3 +211,26 @@ class Endpoint:
 
     async def meet(self, other: "Endpoint") -> None:
         await eventually(lambda: other.id in self.peers and self.id in other.peers)
+
+
+class Watcher:
+    def __init__(self) -> None:
+        self.viewer = Viewer(Items())
+        self.status = SourceStatus()
+
+    async def sees(self, *items: str) -> None:
+        await eventually(lambda: self.viewer.state.items == [*items] and self.status.is_live)
+
+
+@asynccontextmanager
+async def watch(room: Room) -> AsyncIterator[Watcher]:
+    watcher, platform = Watcher(), NativePlatform()
+    key, urls = await view_key_of(room.key, platform), [keeper.url for keeper in room.keepers]
+    task = asyncio.create_task(
+        follow(watcher.viewer, key, urls, platform, report=lambda s: setattr(watcher, "status", s))
+    )
+    try:
+        yield watcher
+    finally:
+        task.cancel()
+        await asyncio.wait([task])

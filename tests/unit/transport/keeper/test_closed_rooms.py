@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import Items
+from tests.unit.core.kept_cluster import Items
 from tests.unit.transport.keeper.keepers import Room, TappedKeeper, look_at
 from tests.waiting import eventually
 from wraft.core import OperationRefused, Viewer

@@ -1,48 +1,19 @@
 """A viewer follows the keepers of a cluster, and shows only what is committed."""
 
-import asyncio
 import shutil
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import Items
-from tests.unit.transport.keeper.keepers import Room, Tamper
+from tests.unit.transport.keeper.keepers import Room, Tamper, watch
 from tests.waiting import eventually
-from wraft.core import Viewer
 from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core._wire.messages import FetchReply
 from wraft.core.recovery import force_new_cluster
-from wraft.transport.keeper import SourceStatus, follow, view_key_of
+from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper import _frames as frames
-from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock
-
-
-class Watcher:
-    def __init__(self) -> None:
-        self.viewer = Viewer(Items())
-        self.status = SourceStatus()
-
-    async def sees(self, *items: str) -> None:
-        await eventually(lambda: self.viewer.state.items == [*items] and self.status.is_live)
-
-
-@asynccontextmanager
-async def watch(room: Room) -> AsyncIterator[Watcher]:
-    watcher, platform = Watcher(), NativePlatform()
-    key, urls = await view_key_of(room.key, platform), [keeper.url for keeper in room.keepers]
-    task = asyncio.create_task(
-        follow(watcher.viewer, key, urls, platform, report=lambda s: setattr(watcher, "status", s))
-    )
-    try:
-        yield watcher
-    finally:
-        task.cancel()
-        await asyncio.wait([task])
 
 
 def saying(*, commit_index: int, later_term: bool = False) -> Tamper:

@@ -8,8 +8,7 @@ import pytest
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from tests.unit.transport.keeper.keepers import Room, Tamper, id_of
-from tests.unit.transport.keeper.test_following import watch
+from tests.unit.transport.keeper.keepers import Room, Tamper, id_of, watch
 from tests.waiting import eventually
 from wraft.core._types import Index, next_generation
 from wraft.core._wire.codec import decode_header, decode_message, encode_header, encode_message

@@ -1,49 +1,18 @@
 """An attacker who has stolen certificates, but not the cluster key, is not a member."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
 
 import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.impostor import attacker
 from tests.unit.transport.tcp.members import KEY
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
-from wraft.transport.tcp._certificates import Tls, derive_tls
+from wraft.transport.tcp._certificates import derive_tls
 from wraft.transport.tcp.unstable import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
-
-Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
-
-
-@asynccontextmanager
-async def attacker(tls: Tls, handle: Handle) -> AsyncIterator[str]:
-    """Accept connections instead of a member. Yield the address."""
-    tasks: set[asyncio.Task[None]] = set()
-
-    async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        task = asyncio.current_task()
-        assert task is not None
-        tasks.add(task)
-        try:
-            await handle(reader, writer)
-        except (OSError, asyncio.CancelledError):
-            pass
-        finally:
-            writer.transport.abort()
-
-    server = await asyncio.start_server(
-        accept, "127.0.0.1", 0, ssl=tls.server, ssl_shutdown_timeout=0.1
-    )
-    try:
-        yield f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
-    finally:
-        server.close()
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks)
 
 
 async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from tests.unit.transport.tcp.clients.test_token_handshake import as_member, stranger
+from tests.unit.transport.tcp.clients.handshakes import as_member, stranger
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected, run_program
 from tests.waiting import eventually

@@ -1,6 +1,5 @@
 """The HTML of the pages."""
 
-import html.parser
 import json
 import re
 from pathlib import Path
@@ -8,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.unit.web.builder.html_reader import Reader
 from wraft.web._tools.builder.pages import (
     PARTS,
     app_page,
@@ -21,25 +21,6 @@ from wraft.web._tools.builder.project import App
 APP = App(Path("/apps/x"), "x", "x", "x:X", "A <b> & c", 'Says "hello"', ())
 
 EARLY = ["../static/aa/python.mjs", "../pyodide/1/pyodide.mjs"]
-
-
-class Reader(html.parser.HTMLParser):
-    """Collects the elements of a page, and its text."""
-
-    def __init__(self, page: str) -> None:
-        super().__init__()
-        self.elements: list[tuple[str, dict[str, str | None]]] = []
-        self.text = ""
-        self.feed(page)
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        self.elements.append((tag, dict(attrs)))
-
-    def handle_data(self, data: str) -> None:
-        self.text += data
-
-    def all(self, attribute: str) -> list[str]:
-        return [str(found[attribute]) for _, found in self.elements if attribute in found]
 
 
 def page(**config: Any) -> str:

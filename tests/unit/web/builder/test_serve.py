@@ -2,7 +2,6 @@
 
 import asyncio
 import gzip
-import http.client
 import json
 import os
 import re
@@ -17,6 +16,7 @@ from pathlib import Path
 import pytest
 from websockets.http11 import Request
 
+from tests.unit.web.http_requests import FOREIGN_HOSTS, UPGRADE, ask
 from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.site import serve_folder, serve_in_thread
@@ -37,13 +37,6 @@ FILES = (
     "static/0123456789ab/ticker.js",
     "static/0123456789ab/icon.svg",
 )
-FOREIGN_HOSTS = ("evil.example:8000", "localhost.evil.example", "127.0.0.1.example", "xlocalhost")
-UPGRADE = {
-    "Connection": "Upgrade",
-    "Upgrade": "websocket",
-    "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
-    "Sec-WebSocket-Version": "13",
-}
 
 
 @pytest.fixture
@@ -60,17 +53,6 @@ def site(tmp_path: Path) -> Path:
 def port(site: Path) -> Iterator[int]:
     with serve_folder(site) as port:
         yield port
-
-
-def ask(
-    port: int, path: str, method: str = "GET", **headers: str
-) -> tuple[http.client.HTTPResponse, bytes]:
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
-    connection.request(method, path, headers={"Host": "wraft0.localhost", **headers})
-    response = connection.getresponse()
-    body = response.read()
-    connection.close()
-    return response, body
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY, TABLE, MakeApp
-from tests.unit.web.builder.test_pages import Reader
+from tests.unit.web.builder.html_reader import Reader
 from wraft.web import __version__
 from wraft.web._tools.builder import BuildError
 from wraft.web._tools.builder.archives import split_files

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.web.builder.test_serve import FOREIGN_HOSTS, UPGRADE, ask
+from tests.unit.web.http_requests import FOREIGN_HOSTS, UPGRADE, ask
 from tools.harness.repository import ROOT
 from wraft.web._tools.cli import create_app
 

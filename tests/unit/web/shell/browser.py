@@ -23,7 +23,7 @@ from wraft.web._shell.model.ownership import Ownership
 from wraft.web._shell.page.settings import Settings
 from wraft.web._shell.session.presenter import Presenter
 from wraft.web._shell.session.runner import MemberRunner
-from wraft.web._shell.storage.cluster_store import ClusterStore
+from wraft.web._shell.storage.cluster_store import ClusterStore, stored_clusters
 from wraft.web._shell.ui.overview import Overview
 from wraft.web.app import PageOptions
 
@@ -236,3 +236,14 @@ class Devices:
         browser.key = key
         browser.network = self.network if key == self.key else self._later_networks[key]
         await self.reload(browser)
+
+
+async def listed(browser: Browser) -> list[str]:
+    """The names of the clusters in "Your lists"."""
+    store = browser.store
+    return [one.name for one in await stored_clusters(store.area, store.browser, store.app)]
+
+
+async def has_total(browser: Browser, total: int) -> None:
+    await browser.until(lambda: browser.page.screen == "running")
+    await browser.until(lambda: browser.app.member.state.total == total)

@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.browser import Devices
+from tests.unit.core.releases import disguise
+from tests.unit.web.shell.browser import Add, Counter, Devices
+from wraft.core import Context
 from wraft.core.errors import StorageInUse
 from wraft.storage import localstorage
 
@@ -44,3 +46,18 @@ async def devices() -> AsyncIterator[Devices]:
     for browser in made.tasks:
         browser.runner.stop()
     await asyncio.gather(*made.tasks.values())
+
+
+@pytest.fixture
+def edit(monkeypatch: pytest.MonkeyPatch) -> Any:
+    """Return a function that makes the next page count everything twice."""
+
+    class Edited(Counter):
+        app_name = "Counter"
+
+        def apply(self, command: Add, context: Context) -> int:
+            self.total += 2 * command.amount
+            return self.total
+
+    disguise(Edited, Counter)
+    return lambda: monkeypatch.setattr("tests.unit.web.shell.browser.Counter", Edited)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.versions import totals
 from tests.waiting import eventually
 from wraft.storage.localstorage import QUOTA, usage
 from wraft.storage.localstorage.unstable import keys_under
@@ -32,13 +32,6 @@ def skip(monkeypatch: pytest.MonkeyPatch) -> Skip:
 
     monkeypatch.setattr(daily_versions, "time", calendar := Calendar())
     return lambda seconds: setattr(calendar, "now", calendar.now + seconds)
-
-
-def totals(browser: Browser) -> list[int]:
-    """Return the total in each version, newest first."""
-    browser.session.poll()
-    daily = browser.session.copies.daily
-    return [json.loads(daily.read(item))["state"]["total"] for item in daily.items()]
 
 
 async def count_for_days(browser: Browser, skip: Skip, days: int) -> None:

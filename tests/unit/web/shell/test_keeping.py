@@ -9,9 +9,9 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import LIMITS, TappedKeeper, look_at
-from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.browser import Add, Browser, Devices, has_total, listed
 from tests.unit.web.shell.faults import settle
-from tests.unit.web.shell.test_new_link import has_total, make_link, meet
+from tests.unit.web.shell.new_link import make_link, meet
 from tests.waiting import eventually
 from wraft.core import Status
 from wraft.core.memory import MemoryNetwork
@@ -20,7 +20,7 @@ from wraft.transport.common.unstable import kind_of, parse_invitation
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web._shell.model import link_rotation, lost_majority
 from wraft.web._shell.model.link_rotation import choose_kind
-from wraft.web._shell.storage.cluster_store import delete_cluster, stored_clusters
+from wraft.web._shell.storage.cluster_store import delete_cluster
 
 pytestmark = pytest.mark.real_clock
 
@@ -59,12 +59,6 @@ async def starts_storing(browser: Browser) -> bool:
     await browser.until(lambda: could(node.status()))
     keeping.poll(node.status())
     return keeping.is_storing(node.status()) or bool(node.status().keepers)
-
-
-async def listed(browser: Browser) -> list[str]:
-    """The names of the clusters in "Your lists"."""
-    store = browser.store
-    return [one.name for one in await stored_clusters(store.area, store.browser, store.app)]
 
 
 @pytest.mark.usefixtures("keeper")

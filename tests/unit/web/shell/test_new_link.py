@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from functools import partial
 from pathlib import Path
 from typing import Any
 from unittest.mock import AsyncMock
@@ -12,7 +11,8 @@ import msgspec
 import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper, look_at
-from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.browser import Add, Browser, Devices, has_total
+from tests.unit.web.shell.new_link import make_link, meet
 from wraft.core import Admin, Stopped
 from wraft.core._types import CLOSED
 from wraft.core.errors import MissingRelease, StorageError, StorageInUse
@@ -26,34 +26,6 @@ from wraft.web._shell.model import lost_majority
 from wraft.web._shell.model.link_rotation import EARLIER, LinkRotation, _mask, _secret_of
 from wraft.web._shell.storage import cluster_store
 from wraft.web._shell.storage.cluster_store import last_bookmark
-
-
-async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Browser]:
-    """Return devices of owners that know each other, with the total 7."""
-
-    def is_settled(one: Browser) -> bool:
-        status, others = one.app.member.status, one.app.member.people
-        return status.configuration.settled and (len(status.voters), len(others)) == (
-            target_size,
-            count - 1,
-        )
-
-    add = partial(devices.add, target_size=target_size, as_owner=True)
-    made = [await add(bootstrap=not n) for n in range(count)]
-    await made[0].app.member.propose(Add(7))
-    for one in made:
-        await has_total(one, 7)
-        await one.until(partial(is_settled, one))
-    return made
-
-
-def make_link(founder: Browser) -> None:
-    founder.page.click("invite", "new-link", "make-link")
-
-
-async def has_total(browser: Browser, total: int) -> None:
-    await browser.until(lambda: browser.page.screen == "running")
-    await browser.until(lambda: browser.app.member.state.total == total)
 
 
 @pytest.mark.parametrize("durability", Durability)

@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 import pytest
 
-from tests.unit.web.shell.browser import Add, Browser, Devices
+from tests.unit.web.shell.browser import Add, Browser, Devices, has_total, listed
 from tests.unit.web.shell.faults import (
     disk_of,
     every_disk,
@@ -18,10 +18,8 @@ from tests.unit.web.shell.faults import (
     no_space,
     settle,
 )
-from tests.unit.web.shell.test_keeping import listed
-from tests.unit.web.shell.test_new_link import has_total, make_link, meet
-from tests.unit.web.shell.test_old_versions import delete, offered
-from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
+from tests.unit.web.shell.new_link import make_link, meet, miss_the_new_link
+from tests.unit.web.shell.versions import delete, is_old_version, offered, set_aside
 from tests.waiting import eventually
 from wraft.core import Admin
 from wraft.core.errors import StateFailed, StorageFailed
@@ -29,10 +27,6 @@ from wraft.storage.indexeddb.unstable import BACKUP
 from wraft.transport.common import Durability, new_key
 from wraft.web._shell.session import presenter
 from wraft.web._shell.storage.cluster_store import LINK_NOTES
-
-
-def is_old_version(key: str) -> bool:
-    return key.startswith("raft-web-old/")
 
 
 async def follow_the_page(devices: Devices, browser: Browser, total: int) -> None:
@@ -179,10 +173,7 @@ async def test_a_link_is_not_closed_if_its_data_cannot_be_copied(devices: Device
     assert not ann.page.is_shown("old-link")
 
 
-async def test_a_link_is_not_made_from_data_that_may_be_wrong(
-    devices: Devices,
-    edit: Any,  # noqa: F811
-) -> None:
+async def test_a_link_is_not_made_from_data_that_may_be_wrong(devices: Devices, edit: Any) -> None:
     (ann,) = await meet(devices, 1)
     edit()
     await devices.reload(ann)
@@ -269,8 +260,7 @@ async def test_a_new_link_forces_no_recovery_while_the_others_are_here(devices: 
 
 
 async def test_a_new_link_forces_no_recovery_from_data_that_may_be_wrong(
-    devices: Devices,
-    edit: Any,  # noqa: F811
+    devices: Devices, edit: Any
 ) -> None:
     ann, bob = await meet(devices, 2)
     await settle(bob, 1)
@@ -315,16 +305,6 @@ async def test_a_link_that_failed_after_a_recovery_is_not_made_later(devices: De
 
 
 # --- a device that gets the link later ------------------------------------------------------------
-
-
-async def miss_the_new_link(devices: Devices) -> tuple[Browser, str]:
-    """Return a device that has the total 7 under the old link, and the key of the new one."""
-    ann, bob = await meet(devices, 2)
-    await devices.close(bob)
-    await ann.app.member.propose(Add(-7))
-    make_link(ann)
-    await devices.restarts(ann)
-    return bob, ann.key
 
 
 async def test_the_copy_under_the_old_link_is_offered_until_the_user_deletes_it(
@@ -405,12 +385,6 @@ async def test_submitted_text_stays_under_the_old_link_until_it_fits(devices: De
             await bob.click("add-left-behind")
             await devices.restarts(bob)
         assert [bob.area.items.get(item) for item in (old, new)] == expected
-
-
-async def set_aside(devices: Devices, browser: Browser) -> None:
-    """Let it set its copy aside and join again, as a device does that finds that it was cloned."""
-    browser.session.node._started().on_superseded()
-    await devices.restarts(browser)
 
 
 @pytest.mark.parametrize("fault", ["no space", "killed"])

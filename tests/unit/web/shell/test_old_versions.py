@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import json
 from math import inf
 from typing import Any
-from unittest.mock import patch
 
 import anyio
 import msgspec
@@ -13,52 +11,16 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Add, Browser, CounterApp, Devices
-from tests.unit.web.shell.test_daily_versions import totals
+from tests.unit.web.shell.versions import delete, offered, switch, totals, with_total
 from wraft.core._consensus import snapshots
 from wraft.core._state_machine.state_machine import _decode_snapshot
 from wraft.core._types import Release
 from wraft.core.errors import StorageFull
-from wraft.core.memory import MemoryNetwork
 from wraft.core.unstable import Timeline, Timer
 from wraft.web._shell.model import copies
 from wraft.web._shell.storage.cluster_store import has_data, last_bookmark
 from wraft.web._shell.storage.data_file import encode_file
 from wraft.web.app import PageOptions
-
-
-async def with_total(devices: Devices, total: int) -> Browser:
-    """Start a cluster of its own with the link, out of sight, and bring it to the others."""
-    network, devices.network = devices.network, MemoryNetwork()
-    browser = await devices.add(bootstrap=True)
-    await browser.app.member.propose(Add(total))
-    browser.network = devices.network = network
-    await devices.reload(browser)
-    return browser
-
-
-async def switch(devices: Devices, victim: Browser, total: int) -> Browser:
-    """Start another cluster with the same link, and let the victim's user switch to it."""
-    other = await with_total(devices, total)
-    await victim.until(lambda: victim.page.is_shown("split"))
-    victim.page.click("switch-version")
-    assert victim.runner._after_stop is None, "it asks first"
-    victim.page.click("confirm")
-    return other
-
-
-def offered(browser: Browser) -> Any:
-    """Return the total in the file that the page offers."""
-    assert browser.page.is_shown("old-version")
-    with patch.object(browser.page, "download") as download:
-        browser.page.click("save-old-version")
-    return json.loads(download.call_args.args[0])["state"]["total"]
-
-
-def delete(browser: Browser) -> None:
-    before = offered(browser)
-    browser.page.click("delete-old-version")
-    assert offered(browser) == before, "it asks first"
-    browser.page.click("confirm")
 
 
 async def test_no_number_of_switches_deletes_a_version(

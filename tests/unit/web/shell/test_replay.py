@@ -4,25 +4,10 @@ from typing import Any
 
 import pytest
 
-from tests.unit.core.test_node_replay import disguise
+from tests.unit.core.releases import disguise
 from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
 from wraft.core import Context
 from wraft.web._shell.ui.document import Document
-
-
-@pytest.fixture
-def edit(monkeypatch: pytest.MonkeyPatch) -> Any:
-    """Return a function that makes the next page count everything twice."""
-
-    class Edited(Counter):
-        app_name = "Counter"
-
-        def apply(self, command: Add, context: Context) -> int:
-            self.total += 2 * command.amount
-            return self.total
-
-    disguise(Edited, Counter)
-    return lambda: monkeypatch.setattr("tests.unit.web.shell.browser.Counter", Edited)
 
 
 async def explains(device: Browser) -> None:

@@ -9,8 +9,8 @@ from unittest.mock import patch
 
 import pytest
 
-from tests.unit.core.test_node_replay import disguise
-from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices
+from tests.unit.core.releases import disguise
+from tests.unit.web.shell.browser import Add, Browser, Counter, CounterApp, Devices, has_total
 from tests.unit.web.shell.faults import (
     disk_of,
     every_disk,
@@ -19,10 +19,15 @@ from tests.unit.web.shell.faults import (
     no_space,
     settle,
 )
-from tests.unit.web.shell.test_new_link import has_total, meet
-from tests.unit.web.shell.test_new_link_faults import is_old_version, miss_the_new_link, set_aside
-from tests.unit.web.shell.test_old_versions import delete, offered, switch, with_total
-from tests.unit.web.shell.test_replay import edit  # noqa: F401  (a fixture)
+from tests.unit.web.shell.new_link import meet, miss_the_new_link
+from tests.unit.web.shell.versions import (
+    delete,
+    is_old_version,
+    offered,
+    set_aside,
+    switch,
+    with_total,
+)
 from wraft.core import Context, Node
 from wraft.core.errors import StorageFailed, Superseded
 from wraft.core.interfaces import Journal
@@ -193,8 +198,7 @@ async def test_a_browser_that_is_killed_while_it_rejoins_has_its_journal_or_its_
 
 
 async def test_a_state_that_was_kept_before_a_repair_survives_a_killed_browser(
-    devices: Devices,
-    edit: Any,  # noqa: F811
+    devices: Devices, edit: Any
 ) -> None:
     _, bob = await meet(devices, 2)
     before = disk_of(bob)
@@ -260,9 +264,7 @@ async def test_a_version_is_retired_only_when_nothing_of_it_is_missing(
 
 
 async def test_a_version_is_not_retired_because_of_a_state_that_may_be_wrong(
-    devices: Devices,
-    monkeypatch: pytest.MonkeyPatch,
-    edit: Any,  # noqa: F811
+    devices: Devices, monkeypatch: pytest.MonkeyPatch, edit: Any
 ) -> None:
     monkeypatch.setattr(CounterApp, "options", PageOptions(missing))
     ann = await with_total(devices, 7)
@@ -319,10 +321,7 @@ async def test_a_version_that_cannot_be_added_stays_until_the_user_is_done(
 # --- daily versions -------------------------------------------------------------------------------
 
 
-async def test_a_state_that_may_be_wrong_is_not_todays_version(
-    devices: Devices,
-    edit: Any,  # noqa: F811
-) -> None:
+async def test_a_state_that_may_be_wrong_is_not_todays_version(devices: Devices, edit: Any) -> None:
     (ann,) = await meet(devices, 1)
     edit()
     await devices.reload(ann)

@@ -10,10 +10,9 @@ from unittest.mock import Mock
 import msgspec
 import pytest
 
-from tests.fakes.indexeddb import FakeIndexedDb, fake_browser
-from tests.fakes.localstorage import FakeArea
 from tests.keyvalue import KeyValue
 from tests.unit.web.fake_page import FakePage
+from tests.unit.web.member_room import INTERNALS, KEY, make_member
 from wraft.core import Config, Context, Node, command
 from wraft.core._state_machine.timeline import Contents, Timeline
 from wraft.core.errors import CommandFailed, NoLeader, RaftError, Stopped, TooLarge
@@ -22,12 +21,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.testing.conformance._waiting import until
 from wraft.web import App
 from wraft.web import html as h
-from wraft.web._shell.model.identity import Identity
 from wraft.web._shell.session.room import MemberRoom
-from wraft.web._shell.storage.cluster_store import ClusterStore
-
-KEY = "0123456789abcdef0123456789abcdef"
-INTERNALS: Any = object()
 
 
 class Add(msgspec.Struct, tag=True):
@@ -56,11 +50,6 @@ def make_node(
         queue=queue,
         bootstrap=bootstrap,
     )
-
-
-def make_member(page: FakePage, node: Node[Any], **options: bool) -> MemberRoom:
-    store = ClusterStore(FakeArea(), fake_browser(FakeIndexedDb()), "counter", KEY)
-    return MemberRoom(page, node, store, "/", INTERNALS, identity=Identity(store), **options)
 
 
 @pytest.fixture

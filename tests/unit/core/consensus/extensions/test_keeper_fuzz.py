@@ -11,7 +11,7 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import astuple
 
-from tests.unit.core.consensus.extensions.test_fetching import (
+from tests.unit.core.consensus.extensions.stored_keeper import (
     HANDOVER,
     ONE,
     REPLACEMENT,

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.consensus.extensions.test_fetching import ONE, random_term
+from tests.unit.core.consensus.extensions.stored_keeper import ONE, random_term
 from tests.unit.core.support import Member, configured
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.effects import HeaderReceived, Input, PeersChanged, Received

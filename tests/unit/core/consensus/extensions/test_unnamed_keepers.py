@@ -6,7 +6,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.consensus.extensions.test_fetching import (
+from tests.unit.core.consensus.extensions.stored_keeper import (
     HANDOVER,
     ONE,
     THREE,

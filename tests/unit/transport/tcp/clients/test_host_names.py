@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.transport.tcp.clients.test_tcp_client import Client, serve
+from tests.unit.transport.tcp.clients.echo import Client, serve
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import TIMEOUT, Member, connected
 from wraft.transport.tcp.unstable import NoMemberFound

@@ -8,14 +8,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from tests.unit.transport.tcp.clients.test_tcp_client import Client, Echo
-from tests.unit.transport.tcp.clients.test_token_handshake import (
-    NAME,
-    TOKEN,
-    VERIFIER,
-    serve,
-    stranger,
-)
+from tests.unit.transport.tcp.clients.echo import Client, Echo
+from tests.unit.transport.tcp.clients.handshakes import NAME, TOKEN, VERIFIER, serve, stranger
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected
 from tests.waiting import eventually

@@ -1,11 +1,8 @@
 """A client and a member prove a token to each other. Nobody else gets in, or learns anything."""
 
 import asyncio
-import hashlib
 import hmac
 import ssl
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
 from copy import copy
 from unittest.mock import patch
 
@@ -13,24 +10,28 @@ import msgspec
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-from tests.unit.transport.tcp.clients.test_tcp_client import Echo
+from tests.unit.transport.tcp.clients.echo import Echo
+from tests.unit.transport.tcp.clients.handshakes import (
+    NAME,
+    TOKEN,
+    VERIFIER,
+    as_member,
+    serve,
+    stranger,
+)
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
-from tests.unit.transport.tcp.test_man_in_the_middle import attacker
+from tests.unit.transport.tcp.impostor import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
-from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier, new_token
-from wraft.transport.tcp import ClientConnection
+from wraft.transport.common.unstable import Admission, ClientToken, Verdict, Verifier
 from wraft.transport.tcp._addresses import Addresses
-from wraft.transport.tcp._certificates import anonymous_tls, derive_tls
+from wraft.transport.tcp._certificates import derive_tls
 from wraft.transport.tcp._control_frames import (
     CONTROL,
     LENGTH,
     TOKEN_PREFIX,
     Claim,
-    Identity,
     PeerInfo,
-    Prover,
     TokenAnswer,
     decode_answer,
     encode_hello,
@@ -38,67 +39,6 @@ from wraft.transport.tcp._control_frames import (
 from wraft.transport.tcp.unstable import NoMemberFound, TcpClient, verifier_of
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
-
-TOKEN = ClientToken(new_token())
-VERIFIER = verifier_of(TOKEN)
-NAME = "c" * 16
-
-
-def serve(member: Member, verdict: Verdict, verifier: Verifier | None) -> list[Echo]:
-    """Let a member find this for each token. Return its clients."""
-    served: list[Echo] = []
-
-    def serve(link: ClientConnection) -> Echo:
-        served.append(Echo(link))
-        return served[-1]
-
-    async def admit(_token: str) -> Admission:
-        return Admission(verdict, verifier)
-
-    member.transport.serve_clients(serve, admit)
-    return served
-
-
-class Stranger:
-    """A connection without a certificate, which sends what a test likes."""
-
-    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self.reader, self.writer = reader, writer
-        tls: ssl.SSLObject = writer.get_extra_info("ssl_object")
-        handshake = tls.get_channel_binding("tls-unique") or b""
-        certificate = tls.getpeercert(binary_form=True) or b""
-        self.ends = (
-            b"client" + hashlib.sha256(b"").digest() + handshake,
-            b"server" + hashlib.sha256(certificate).digest() + handshake,
-        )
-
-    def send(self, frame: bytes) -> None:
-        self.writer.write(LENGTH.pack(CONTROL | len(frame)) + frame)
-
-    async def frame(self) -> bytes:
-        (size,) = LENGTH.unpack(await self.reader.readexactly(LENGTH.size))
-        return await self.reader.readexactly(size ^ CONTROL)
-
-    async def rest(self) -> bytes:
-        """Return all that comes until the member closes the connection."""
-        with suppress(OSError):
-            return await self.reader.read()
-        return b""
-
-
-@asynccontextmanager
-async def stranger(member: Member) -> AsyncIterator[Stranger]:
-    async with asyncio.timeout(TIMEOUT):
-        tls = anonymous_tls().client
-        streams = await asyncio.open_connection("127.0.0.1", member.transport.port, ssl=tls)
-        try:
-            yield Stranger(*streams)
-        finally:
-            streams[1].transport.abort()
-
-
-def as_member(ends: tuple[bytes, bytes], key: str = KEY) -> bytes:
-    return Prover(key).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
 
 
 def test_the_frames_are_those_of_the_reference() -> None:

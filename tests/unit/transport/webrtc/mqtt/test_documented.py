@@ -1,6 +1,6 @@
 """docs/reference/mqtt.md says what the code does."""
 
-from tests.unit.transport.webrtc.mqtt import test_room_keys as example
+from tests.unit.transport.webrtc.mqtt import example
 from tools.harness.repository import ROOT
 
 DOCUMENT = (ROOT / "docs/reference/mqtt.md").read_text()

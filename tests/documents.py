@@ -1,0 +1,46 @@
+"""The repository's documents, and the commands, packages and make targets that they name."""
+
+import re
+import tomllib
+from pathlib import Path
+
+from tools.harness.repository import ROOT
+
+PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
+DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
+OURS = {
+    tomllib.loads(path.read_text())["project"]["name"]: path.parent
+    for group in ("packages", "apps", "examples")
+    for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
+}
+CONSTRAINTS = "wraft-packages.txt"
+TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
+
+
+def blocks(document: Path, *languages: str) -> list[str]:
+    """The fenced code blocks of `document` in one of `languages`."""
+    found = re.findall(
+        r"^```(\w*)[^\n]*\n(.*?)^```", document.read_text(), re.MULTILINE | re.DOTALL
+    )
+    return [code for language, code in found if language in languages]
+
+
+def commands(document: Path) -> list[str]:
+    """The command lines in the shell blocks and code spans of `document`."""
+    lines = [
+        line
+        for code in blocks(document, "", "sh", "bash", "shell", "console")
+        for line in code.splitlines()
+    ]
+    spans = re.findall(r"`([^`\n]+)`", document.read_text())
+    return [line.partition(" #")[0].strip().removeprefix("$ ") for line in lines] + spans
+
+
+def install_commands() -> list[str]:
+    """Each command of pip in documents, workflows, files for servers and messages."""
+    lines = [line for document in DOCUMENTS for line in commands(document)]
+    for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
+        files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
+        lines += [line for file in files for line in file.read_text().splitlines()]
+    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines)
+    return sorted({one[0].rstrip("', ") for one in found if one})
