@@ -492,7 +492,7 @@ _PROFILES: Final = (
         config=replace(CONFIG, replacement_timeout=0.1),
     ),
     # Members restart from older images of their storage, under the conditions that
-    # ``docs/explanation/incarnations.md`` requires: the original has stopped, nobody counts its
+    # ``docs/reference/limits.md`` requires: the original has stopped, nobody counts its
     # vote any more, the clone is detected before it could vote or follow a leader older than the
     # original's, and enough other members have lost nothing.
     Profile(

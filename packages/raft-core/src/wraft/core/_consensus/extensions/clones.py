@@ -12,7 +12,7 @@ No storage can tell that it is a copy. Transports compare the starts of a member
 - it replies in an earlier memory epoch than before (``extensions.amnesia``).
 
 A delayed reply looks the same, so the leader only sends what it knows, and the peer decides.
-``docs/explanation/incarnations.md`` describes the limits.
+``docs/reference/limits.md`` describes the limits.
 """
 
 from wraft.core._consensus.progress import PeerProgress
