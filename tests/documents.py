@@ -42,5 +42,5 @@ def install_commands() -> list[str]:
     for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
         files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
         lines += [line for file in files for line in file.read_text().splitlines()]
-    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines)
+    found = (re.search(r"(?<!uv )\bpip install [^`\\]+", line) for line in lines if "pip" in line)
     return sorted({one[0].rstrip("', ") for one in found if one})

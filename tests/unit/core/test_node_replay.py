@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, ClassVar
 
 import pytest
-from msgspec import Struct
+from msgspec import Struct, field
 
 from tests.unit.core.replay import RECORDED, Expense, Expenses, Site, write
 from tests.waiting import eventually
@@ -38,8 +38,8 @@ class DatedExpense(Expense):
 class Extended(Expenses):
     """It keeps the old rules, and adds a command, and a field at each depth."""
 
-    items: dict[int, DatedExpense] = {}  # type: ignore[assignment]  # the next version
-    years: set[int] = set()
+    items: dict[int, DatedExpense] = field(default_factory=dict)  # type: ignore[assignment]
+    years: set[int] = field(default_factory=set)
 
     @command
     def clear(self, context: Context) -> None:
