@@ -113,5 +113,8 @@ def _examine_introducer(network: Network) -> Iterator[Finding]:
         advice = "Install wraft with the `webrtc` extra: see docs/how_to/install.md."
         yield Finding("introducer", f"WebRTC needs {error.name}, which is not installed.", advice)
         return
+    except ImportError as error:  # An incompatible aiortc. The message names the remedy.
+        yield Finding("introducer", "WebRTC cannot be loaded.", str(error))
+        return
     (url,) = network.introducers
     yield from check_connectivity(address_with_token(url, network.read_token()))

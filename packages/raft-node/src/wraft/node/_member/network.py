@@ -117,6 +117,8 @@ class Network(msgspec.Struct, frozen=True):
                 f"an introducer needs WebRTC, and {error.name} is not installed: install "
                 "wraft-transport-webrtc[native]"
             ) from error
+        except ImportError as error:  # An incompatible aiortc. The message names the remedy.
+            raise InvalidConfig(str(error)) from error
         return NativeTransport(
             self.introducers,
             key,

@@ -1,6 +1,7 @@
 """`NativeTransport`: the transport of a member in a process without a browser.
 
-It needs the extra: `wraft-transport-webrtc[native]`.
+It needs the extra: `wraft-transport-webrtc[native]`. Importing it raises `ImportError` if the
+installed aiortc or aioice is incompatible.
 """
 
 import asyncio
@@ -11,6 +12,7 @@ from contextlib import suppress
 from wraft.transport.common.unstable import IceServer
 from wraft.transport.webrtc._mesh.peers import Peering
 from wraft.transport.webrtc._mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc._native.compatibility import check_internals
 from wraft.transport.webrtc._signalling.frames import Socket, SocketOwner
 from wraft.transport.webrtc._transport import MeshTransport
 
@@ -19,6 +21,8 @@ try:
     from websockets.exceptions import ConnectionClosed, WebSocketException
 
     from wraft.transport.common.unstable.native import connect_websocket
+
+    check_internals()  # The next import already uses some of them.
     from wraft.transport.webrtc._native.connection import NativeConnection
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]

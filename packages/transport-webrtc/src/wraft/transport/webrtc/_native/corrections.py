@@ -1,7 +1,7 @@
 """Fixes for bugs in aiortc and aioice, through their private attributes.
 
 Only the objects of this package's connections are changed, so other users of the two libraries in
-the process are not affected.
+the process are not affected. List each internal name that a correction needs in `compatibility`.
 """
 
 import asyncio
@@ -168,7 +168,12 @@ class SizeLimit(list[Any]):
 
     def append(self, protocol: Any) -> None:
         receive = protocol.datagram_received
-        protocol.datagram_received = lambda data, at: len(data) > _MAX_DATAGRAM or receive(data, at)
+
+        def receive_unless_oversized(data: bytes, address: object) -> None:
+            if len(data) <= _MAX_DATAGRAM:
+                receive(data, address)
+
+        protocol.datagram_received = receive_unless_oversized
         super().append(protocol)
 
     def __iadd__(self, protocols: Iterable[Any]) -> Self:  # type: ignore[misc]  # as in `list`
