@@ -8,7 +8,7 @@
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 and nftables for tests with several hosts, which only root can run
 #   tools/prepare.sh caddy      Caddy, for `make lan`
-#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; nginx, Caddy, HAProxy and PostgreSQL for tests,
+#   tools/prepare.sh servers    etcd and h2load, for comparison benchmarks; Caddy and PostgreSQL for tests,
 #                               and the utilities that tests call: curl, openssl, sqlite3 and mkfs.ext4
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
@@ -161,12 +161,8 @@ servers() {
     have h2load || missing+=(nghttp2-client)
     [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
         say "The benchmark leaves out etcd, because these are missing: ${missing[*]}"
-    missing=()
-    have nginx || [ -x /usr/sbin/nginx ] || missing+=(nginx)
-    have caddy || missing+=(caddy)
-    have haproxy || [ -x /usr/sbin/haproxy ] || missing+=(haproxy)
-    [ ${#missing[@]} -eq 0 ] || install_debian "${missing[@]}" ||
-        say "Tests of the files in deploy/ are skipped, because these are missing: ${missing[*]}"
+    have caddy || install_debian caddy ||
+        say "Tests of the files in deploy/ are skipped, because caddy is missing"
     have initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ||
         install_debian postgresql ||
         say "Tests of the keeper with PostgreSQL are skipped, because postgresql is missing"

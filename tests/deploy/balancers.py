@@ -1,17 +1,14 @@
-"""Load balancers with the configurations of `deploy/`, in front of several introducers."""
+"""The load balancer of `deploy/`, in front of several introducers."""
 
 from __future__ import annotations
 
-import shutil
+import os
 import subprocess
-from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from pathlib import Path
 
-import pytest
-
 from tests.deploy.files import adapted
-from tests.deploy.web_servers import PATH, Setup, nginx, wait_until_listening
+from tests.deploy.web_servers import local_https, require_caddy, wait_until_listening
 from tools.harness.certificates import CertificateFiles
 from tools.harness.processes import kill_tree
 
@@ -19,14 +16,11 @@ NAME = "localhost"
 """The host name of the balancer."""
 
 
-class Balancer(ABC):
-    """A load balancer that passes WebSockets on to the introducers at these ports."""
-
-    program: str
+class Balancer:
+    """Caddy with `balancer.Caddyfile`. It logs to `caddy.log` in the folder."""
 
     def __init__(self, folder: Path, certificate: CertificateFiles, port: int) -> None:
-        if shutil.which(self.program, path=PATH) is None:
-            pytest.skip(f"no {self.program}: `tools/prepare.sh servers` installs it")
+        require_caddy()
         self.port = port
         self._folder = folder
         self._certificate = certificate
@@ -37,12 +31,23 @@ class Balancer(ABC):
         return f"wss://{NAME}:{self.port}/v1"
 
     def start(self, introducers: Sequence[int]) -> None:
-        self._process = subprocess.Popen(
-            self._configure(introducers),
-            env={"HOME": str(self._folder), "PATH": PATH},
-            start_new_session=True,
-        )
-        wait_until_listening(self._process, self.program, self.port)
+        """Start passing WebSockets on to the introducers at these ports."""
+        addresses = " ".join(f"127.0.0.1:{port}" for port in introducers)
+        changes = {
+            "introducer.example.org": NAME,
+            "192.0.2.1:8765 192.0.2.2:8765 192.0.2.3:8765": addresses,
+            **local_https(NAME, self._certificate, self.port),
+        }
+        file = self._folder / "Caddyfile"
+        file.write_text(adapted("caddy/balancer.Caddyfile", changes))
+        with (self._folder / "caddy.log").open("a") as log:
+            self._process = subprocess.Popen(
+                ["caddy", "run", "--adapter", "caddyfile", "--config", file],
+                env={"HOME": str(self._folder), "PATH": os.environ["PATH"]},
+                stderr=log,
+                start_new_session=True,
+            )
+        wait_until_listening(self._process, "caddy", self.port)
 
     def restart(self, introducers: Sequence[int]) -> None:
         """Change the list of introducers."""
@@ -52,50 +57,3 @@ class Balancer(ABC):
     def kill(self) -> None:
         if self._process is not None:
             kill_tree(self._process)
-
-    @abstractmethod
-    def _configure(self, introducers: Sequence[int]) -> list[str]:
-        """Write the configuration; return the command that runs the balancer."""
-
-
-class Nginx(Balancer):
-    """nginx with the site's configuration."""
-
-    program = "nginx"
-
-    def _configure(self, introducers: Sequence[int]) -> list[str]:
-        command = nginx(
-            self._folder, Setup(self._folder, self._certificate, self.port, introducers[0])
-        )
-        file = self._folder / "site.conf"
-        # All members of the test have one address.
-        text = file.read_text().replace("limit_conn introducer 100;", "")
-        first = f"    server 127.0.0.1:{introducers[0]} "
-        (line,) = (line for line in text.splitlines() if line.startswith(first))
-        more = [line.replace(f":{introducers[0]} ", f":{port} ") for port in introducers]
-        file.write_text(text.replace(line, "\n".join(more)))
-        return command
-
-
-class HAProxy(Balancer):
-    """HAProxy, as master and worker like its service in Debian."""
-
-    program = "haproxy"
-
-    def _configure(self, introducers: Sequence[int]) -> list[str]:
-        combined = self._folder / "combined.pem"
-        combined.write_bytes(b"".join(file.read_bytes() for file in self._certificate))
-        changes = {
-            "    user haproxy\n    group haproxy\n": "",  # only root can change them
-            ":443": f"127.0.0.1:{self.port}",
-            "/etc/haproxy/introducer.example.org.pem": str(combined),
-        }
-        text = adapted("haproxy/haproxy.cfg", changes)
-        head = text.partition("    server a ")[0]
-        servers = [f"    server s{port} 127.0.0.1:{port}" for port in introducers]
-        file = self._folder / "haproxy.cfg"
-        file.write_text("\n".join([head, *servers, ""]))
-        return ["haproxy", "-W", "-f", str(file)]
-
-
-BALANCERS: dict[str, type[Balancer]] = {one.program: one for one in (Nginx, HAProxy)}

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
@@ -12,11 +12,10 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 
 from tests.deploy.files import DEPLOY, adapted
-from tests.deploy.web_servers import PATH, Setup, wait_until_listening
+from tests.deploy.web_servers import Setup, local_https, require_caddy, wait_until_listening
 from tools.harness.processes import kill_tree
 
 FOLDER = DEPLOY / "containers"
@@ -40,19 +39,15 @@ def compose_up(
 
     :param folder: stands for that of `compose.yaml`; gets the volumes, and each service's log
     """
-    if shutil.which("caddy", path=PATH) is None:
-        pytest.skip("no caddy: `tools/prepare.sh servers` installs it")
-    options = ("auto_https off", "default_bind 127.0.0.1", f"https_port {setup.port}")
-    certificate = f"tls {setup.certificate.certificate} {setup.certificate.key}"
+    require_caddy()
     changes = {
-        "\n{\n": "\n".join(["\n{", *options, ""]),
-        "{$DOMAIN} {": f"{{$DOMAIN}} {{\n{certificate}",
+        **local_https("{$DOMAIN}", setup.certificate, setup.port),
         "8765": str(setup.introducer_port),
         "/srv/wraft": str(setup.site),
     }
     (folder / "Caddyfile").write_text(adapted("caddy/Caddyfile", changes))
     ports = {"wraft": setup.introducer_port, "caddy": setup.port}
-    path = f"{Path(sys.executable).parent}:{PATH}"
+    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
     processes = {}
     with ExitStack() as stack:
         for name, service in read_services(variables).items():

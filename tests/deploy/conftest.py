@@ -1,4 +1,4 @@
-"""A real site, its introducer, and a web server with a configuration of `deploy/`."""
+"""A real site, its introducer, and Caddy with the configuration of `deploy/`."""
 
 from __future__ import annotations
 
@@ -11,14 +11,12 @@ import pytest
 
 from tests.browser.site import build_all
 from tests.deploy.compose import compose_up
-from tests.deploy.web_servers import Setup, run_nginx
+from tests.deploy.web_servers import Setup
 from tools.harness.certificates import self_signed
-from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
 from wraft.web._shell.page.settings import site_json
 
 HOSTS = [f"{name}.example.org" for name in "abc"]
-SERVERS = ("caddy", "nginx")
 
 
 @pytest.fixture(scope="session")
@@ -33,34 +31,21 @@ def site_folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def new_setup(site: Path, folder: Path) -> Setup:
     """Return free ports and a certificate for the three host names."""
-    port, _, introducer_port = free_ports(3)  # nginx also listens on the second
+    port, introducer_port = free_ports(2)
     return Setup(site, self_signed(folder, *HOSTS), port, introducer_port)
 
 
 @contextmanager
-def deployed(server: str, site: Path, folder: Path) -> Iterator[Setup]:
+def deployed(site: Path, folder: Path) -> Iterator[Setup]:
     """Serve a site under three host names, whose port is that of the web server."""
     setup = new_setup(site, folder)
     names = [f"{host}:{setup.port}" for host in HOSTS]
-    if server == "caddy":
-        (folder / "containers").mkdir()
-        variables = {"DOMAIN": " ".join(names)}
-        with compose_up(folder / "containers", variables, setup):
-            yield setup
-        return
-    introducer = IntroducerProcess()
-    introducer.port = setup.introducer_port
-    introducer.start("--keep", str(folder / "copies"), *(f"--keep-host={name}" for name in names))
-    try:
-        with run_nginx(folder, setup):
-            yield setup
-    finally:
-        introducer.kill()
+    (folder / "containers").mkdir()
+    with compose_up(folder / "containers", {"DOMAIN": " ".join(names)}, setup):
+        yield setup
 
 
-@pytest.fixture(scope="module", params=SERVERS)
-def served(
-    request: pytest.FixtureRequest, site_folder: Path, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Setup]:
-    with deployed(request.param, site_folder, tmp_path_factory.mktemp(request.param)) as setup:
+@pytest.fixture(scope="module")
+def served(site_folder: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Setup]:
+    with deployed(site_folder, tmp_path_factory.mktemp("caddy")) as setup:
         yield setup

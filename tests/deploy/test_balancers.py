@@ -12,7 +12,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.deploy.balancers import BALANCERS, NAME, Balancer
+from tests.deploy.balancers import NAME, Balancer
 from tests.deploy.room_members import RoomMember
 from tests.headless.transport.members import Member, check_messages, connected
 from tests.waiting import eventually
@@ -90,14 +90,12 @@ def rooms_at(introducer: IntroducerProcess) -> int:
         return rooms
 
 
-@pytest.fixture(params=sorted(BALANCERS))
-async def balancer(
-    request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> AsyncIterator[Balancer]:
+@pytest.fixture
+async def balancer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Balancer]:
     certificate = self_signed(tmp_path, NAME)
     monkeypatch.setenv("SSL_CERT_FILE", str(certificate.certificate))
-    port = next(port for port in free_ports(20) if port % 2)
-    made = BALANCERS[request.param](tmp_path, certificate, port)
+    (port,) = free_ports(1)
+    made = Balancer(tmp_path, certificate, port)
     yield made
     made.kill()
 

@@ -1,4 +1,4 @@
-"""Two processes with one PostgreSQL database are one keeper behind nginx."""
+"""Two processes with one PostgreSQL database are one keeper behind the load balancer."""
 
 import asyncio
 import ssl
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.deploy.balancers import NAME, Nginx
+from tests.deploy.balancers import NAME, Balancer
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
@@ -32,7 +32,7 @@ async def test_rooms_continue_at_the_other_process_when_one_is_killed(
     postgresql: Postgresql, processes: list[IntroducerProcess], tmp_path: Path
 ) -> None:
     def client(room: int, member: str) -> KeeperClient:
-        made = KeeperClient(nginx.port, room, member, ssl=context, host="127.0.0.1")
+        made = KeeperClient(balancer.port, room, member, ssl=context, host="127.0.0.1")
         made.url = made.url.replace("ws://127.0.0.1", f"wss://{NAME}")
         return made
 
@@ -50,15 +50,15 @@ async def test_rooms_continue_at_the_other_process_when_one_is_killed(
     for process in processes:
         (process.port,) = free_ports(1)
     ports = [process.port for process in processes]
-    port = next(one for one in free_ports(20) if not {one, one + 1} & {*ports})
+    (port,) = free_ports(1)
     for process in processes:
         process.start("--keep", location, "--keep-host", f"{NAME}:{port}")
-    nginx = Nginx(tmp_path, certificate, port)
+    balancer = Balancer(tmp_path, certificate, port)
     try:
-        nginx.start(ports)
+        balancer.start(ports)
         await asyncio.gather(*(write(room, b"before") for room in ROOMS))
         processes[0].kill()
         logs = await asyncio.gather(*(write(room, b"after") for room in ROOMS))
     finally:
-        nginx.kill()
+        balancer.kill()
     assert logs == [[b"before", b"after"]] * len(ROOMS)

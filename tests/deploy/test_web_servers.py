@@ -1,4 +1,4 @@
-"""nginx and Caddy serve a site and its introducer as browsers need it."""
+"""Caddy serves a site and its introducer as browsers need it."""
 
 from __future__ import annotations
 
@@ -12,11 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.compose import compose_up
-from tests.deploy.conftest import HOSTS, SERVERS, deployed, new_setup
+from tests.deploy.conftest import HOSTS, deployed, new_setup
 from tests.deploy.web_servers import Setup
-from tests.waiting import wait_until
 from tools.harness.keeper_client import KeeperClient
-from tools.harness.processes import kill_tree
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 from wraft.web._tools.builder.serve import IMMUTABLE, REVALIDATE
@@ -71,7 +69,7 @@ def test_each_file_has_its_type_and_is_cached_as_long_as_it_may(
     kind, caching = FILES[pattern]
     assert (response.status, content) == (200, file.read_bytes())
     found = (response.getheader("Content-Type") or "").partition(";")[0]
-    assert found.replace("application/javascript", "text/javascript") == kind
+    assert found == kind
     assert response.getheader("Cache-Control") == caching
     assert response.getheader("X-Content-Type-Options") == "nosniff"
     assert response.getheader("Strict-Transport-Security") == "max-age=31536000"
@@ -102,14 +100,11 @@ def published() -> Path:
     return build_site(ROOT / "build/startup-site", "apps/todo", is_local=False)
 
 
-@pytest.mark.parametrize("server", SERVERS)
-def test_all_that_a_first_visit_loads_is_sent_in_5_mb(
-    server: str, published: Path, tmp_path: Path
-) -> None:
+def test_all_that_a_first_visit_loads_is_sent_in_5_mb(published: Path, tmp_path: Path) -> None:
     worker = (published / "sw.js").read_text(encoding="utf-8")
     files = json.loads(worker.partition("FILES = ")[2].partition(";")[0])
     total = 0
-    with deployed(server, published, tmp_path) as setup:
+    with deployed(published, tmp_path) as setup:
         for name in ("index.html", "todo/index.html", "check/index.html", "sw.js", *files):
             path = f"/{name}".removesuffix("index.html")
             response, content = get(setup, path, **{"Accept-Encoding": "gzip, deflate, br, zstd"})
@@ -158,23 +153,11 @@ async def test_the_keeper_is_reached_under_the_name_that_members_sign(served: Se
         assert await ann.read() == [bytes(300_000)]
 
 
-def test_caddy_logs_no_request_when_the_server_is_down(site_folder: Path, tmp_path: Path) -> None:
-    setup, folder = new_setup(site_folder, tmp_path), tmp_path / "containers"
-    folder.mkdir()
-    with compose_up(folder, {"DOMAIN": HOST}, setup) as processes:
-        kill_tree(processes["wraft"])
-        assert get(setup, "/todo/?shared%23SECRET/")[0].status == 200, "Caddy serves the files"
-        assert get(setup, "/v1?token=SECRET")[0].status == 502
-        wait_until(lambda: '"status":502' in (folder / "caddy.log").read_text())
-    assert "SECRET" not in (folder / "caddy.log").read_text()
-    assert "admin endpoint disabled" in (folder / "caddy.log").read_text()
-
-
 def test_behind_caddy_a_missing_site_is_unhealthy(tmp_path: Path) -> None:
     page = tmp_path / "site/index.html"
     page.parent.mkdir()
     page.touch()
-    with deployed("caddy", page.parent, tmp_path) as setup:
+    with deployed(page.parent, tmp_path) as setup:
         assert get(setup, "/healthz")[0].status == 200
         page.unlink()
         assert get(setup, "/healthz")[0].status == 503

@@ -92,10 +92,7 @@ _CERTIFICATE_ERRORS: Final = {
     64: ("is for another address", "Use the server's name in the URL, not its IP address."),
 }
 """The error and the advice for each OpenSSL code (X509_V_ERR_...)."""
-_GET_A_CERTIFICATE: Final = (
-    "Get a certificate that browsers accept: Caddy does this automatically; with nginx, use "
-    "certbot."
-)
+_GET_A_CERTIFICATE: Final = "Get a certificate that browsers accept: Caddy does this automatically."
 
 
 class Server(NamedTuple):
