@@ -52,14 +52,14 @@ WITH_INTROSPECTION = (
     "_pace",
     "_state_machine.copying",
     "_state_machine.cycles",
-    "_state_machine.digest",
+    "_state_machine.equality",
     "_state_machine.global_data",
     "_state_machine.isolation",
+    "_state_machine.parts",
     "_state_machine.plain",
     "_state_machine.repair",
     "_state_machine.sharing",
     "_state_machine.unstorable",
-    "_state_machine.values",
     "_wire.decoding",
 )
 """Pure modules that may inspect a State's objects, and name the types of its values."""

@@ -16,7 +16,8 @@ from msgspec import UNSET, Struct, UnsetType, defstruct
 from msgspec.structs import asdict
 
 from wraft.core import Context, command
-from wraft.core._state_machine.digest import digest_of, encode_canonical
+from wraft.core._state_machine.digest import digest_of
+from wraft.core._state_machine.equality import encode_canonical
 from wraft.core._state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 
@@ -153,7 +154,7 @@ def test_other_values_have_other_digests(name: str, one: object, other: object) 
 def test_timers_and_the_time_count() -> None:
     def digest(now: float, when: float, *tags: str) -> bytes:
         machine = StateMachine(Everything())
-        data = machine.encode_command(Everything.remind(when, list(tags)))
+        data = machine.codec.encode_command(Everything.remind(when, list(tags)))
         machine.apply(encode_session_commands(SessionCommands("a", 1, 1, (data,))), now)
         return machine.digest().value
 

@@ -14,9 +14,10 @@ from msgspec.msgpack import encode
 
 from tests.unit.core.state_machine.values import KINDS, Color, Level, Word
 from wraft.core._pace import Pace
+from wraft.core._state_machine.equality import find_difference
 from wraft.core._state_machine.introspection import serializer_of
 from wraft.core._state_machine.plain import doubtful_parts, is_plain
-from wraft.core._state_machine.values import ValueChanged, find_difference, is_exact_number
+from wraft.core._state_machine.values import ValueChanged, is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
 
 T = TypeVar("T")

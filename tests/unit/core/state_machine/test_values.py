@@ -32,7 +32,7 @@ from msgspec import Struct, field
 from tests.unit.core.replay import Site
 from tests.unit.core.state_machine.values import KINDS, SHAPES, Kind, Shape, in_cents
 from wraft.core import Context, Refused, command
-from wraft.core._state_machine.values import difference
+from wraft.core._state_machine.equality import difference
 from wraft.core.errors import CommandFailed, InvalidState, NondeterminismError, OutcomeUnknown
 from wraft.testing import Replica
 
@@ -221,7 +221,7 @@ def in_snapshot(case: Case) -> tuple[Any, Any]:
     cls = shape.define(Union[case.kind.annotation, None], store=command(store))  # noqa: UP007
     replica, restarted = replica_of(cls), replica_of(cls)
     # All copies share the hidden value on purpose, because copying it could alter it.
-    vars(replica.machine.program)["check_sharing"] = lambda: None
+    vars(replica.machine.programs.active)["_check_sharing"] = lambda: None
     try:
         replica.propose(cls.store())
     except CommandFailed as error:

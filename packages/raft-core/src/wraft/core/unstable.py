@@ -18,6 +18,7 @@ from wraft.core._consensus.configuration import decode_configuration
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.log import IncomingSnapshot
 from wraft.core._driver.proposals import Proposals
+from wraft.core._state_machine.annotations import HasFields, is_array
 from wraft.core._state_machine.commands import (
     Guess,
     Method,
@@ -28,13 +29,7 @@ from wraft.core._state_machine.commands import (
 )
 from wraft.core._state_machine.failures import command_failure, encode_failure
 from wraft.core._state_machine.sessions import Outcome, SessionCommands, decode_session_commands
-from wraft.core._state_machine.stored import (
-    CommandDecoder,
-    HasFields,
-    SchemaMismatch,
-    StateDecoder,
-    is_array,
-)
+from wraft.core._state_machine.stored import CommandDecoder, SchemaMismatch, StateDecoder
 from wraft.core._types import (
     CLOSED,
     COMMAND,
@@ -118,7 +113,7 @@ if TYPE_CHECKING:
     from wraft.core._state_machine.sharing import Sharing
     from wraft.core._state_machine.timeline import Contents, Timeline, Timer
     from wraft.core._state_machine.unstorable import export_json
-    from wraft.core._state_machine.values import ValueChanged, difference
+    from wraft.core._state_machine.values import ValueChanged
     from wraft.core._wire.codec import (
         decode_any_message,
         decode_header,
@@ -166,7 +161,7 @@ else:
         ],
         "_state_machine.timeline": ["Contents", "Timeline", "Timer"],
         "_state_machine.unstorable": ["export_json"],
-        "_state_machine.values": ["ValueChanged", "difference"],
+        "_state_machine.values": ["ValueChanged"],
         "_wire.codec": [
             "decode_any_message",
             "decode_header",

@@ -17,17 +17,12 @@ from msgspec import DecodeError, ValidationError, inspect, msgpack
 
 from wraft.core._determinism import check_migrate
 from wraft.core._releasing import ReleaseError, Say
+from wraft.core._state_machine.annotations import HasFields, is_array
 from wraft.core._state_machine.commands import commands_of, queries_of
+from wraft.core._state_machine.equality import difference
 from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.releases import app_name_of_class
-from wraft.core._state_machine.stored import (
-    CommandDecoder,
-    HasFields,
-    SchemaMismatch,
-    StateDecoder,
-    is_array,
-)
-from wraft.core._state_machine.values import difference
+from wraft.core._state_machine.stored import CommandDecoder, SchemaMismatch, StateDecoder
 from wraft.core.interfaces import SnapshotState
 
 _MIGRATE: Final = """. For example:
@@ -73,7 +68,9 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
 
     :raises ReleaseError: existing data or timers would be lost, or be converted wrongly
     """
-    number, new, kind = release.number, release.state, type(release.state)
+    number = release.number
+    new = release.state
+    kind = type(release.state)
     earlier = [one for one in reversed(releases) if one.number < number]
     for old in earlier:
         _compare_types(old.state, new)
@@ -83,12 +80,8 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
     if isinstance(new, SnapshotState):
         return  # Its `restore` reads a format that only the app knows.
     for old in earlier:
-        for data, _ in _states(old.state) if hasattr(kind, "migrate") else ():
-            if error := check_migrate(kind, msgpack.decode(data), old.number):
-                raise ReleaseError(  # The advice after the first sentence is meant for commands.
-                    f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
-                    "Compute new values only from `data` and constants, and sort any sets"
-                )
+        if hasattr(kind, "migrate"):
+            _check_determinism(kind, old.state, old.number)
         _check_states(old.state, old.number, StateDecoder(kind, number), say)
     for previous in _latest(earlier, number):
         for old in _latest(earlier, previous.number):
@@ -180,6 +173,16 @@ def _fields(root: inspect.Type) -> Iterator[tuple[str, HasFields, int, inspect.F
             if isinstance(part, HasFields):
                 for place, field in enumerate(part.fields):
                     yield f"{part.cls.__name__}.{field.name}", part, place, field
+
+
+def _check_determinism(kind: type, old: Any, number: int) -> None:
+    """Run `migrate` on examples of the State of release `number`."""
+    for data, _ in _states(old):
+        if error := check_migrate(kind, msgpack.decode(data), number):
+            raise ReleaseError(  # The advice after the first sentence is meant for commands.
+                f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
+                "Compute new values only from `data` and constants, and sort any sets"
+            )
 
 
 def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> None:
@@ -350,9 +353,8 @@ def _examples(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
         case inspect.UnionType():
             return [one for part in kind.types for one in _examples(part, above)]
         case inspect.CollectionType():
-            return [[one] * (kind.min_length or 1) for one in _examples(kind.item_type, above)] or [
-                []
-            ]
+            length = kind.min_length or 1
+            return [[one] * length for one in _examples(kind.item_type, above)] or [[]]
         case inspect.TupleType():
             return _rows([_examples(part, above) for part in kind.item_types])
         case inspect.DictType():
@@ -367,7 +369,8 @@ def _objects(kind: HasFields, above: tuple[type, ...]) -> list[Any]:
     names = [field.encode_name for field in kind.fields]
     columns = [_examples(field.type, above) for field in kind.fields]
     if isinstance(kind, inspect.StructType) and kind.tag_field is not None:
-        names, columns = [kind.tag_field, *names], [[kind.tag], *columns]
+        names = [kind.tag_field, *names]
+        columns = [[kind.tag], *columns]
     rows = _rows(columns)
     return rows if is_array(kind) else [dict(zip(names, row, strict=True)) for row in rows]
 

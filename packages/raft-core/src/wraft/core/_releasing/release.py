@@ -14,6 +14,7 @@ from wraft.core._releasing import ReleaseError, Say
 from wraft.core._releasing.folder import add_release, discard_releases, write_files
 from wraft.core._releasing.migration import Loaded, check_app_name, check_migration
 from wraft.core._state_machine.code import Code, module_of
+from wraft.core._state_machine.equality import difference
 from wraft.core._state_machine.introspection import serializer_of, types_of_apply
 from wraft.core._state_machine.releases import (
     RELEASES,
@@ -25,7 +26,6 @@ from wraft.core._state_machine.releases import (
     release_name,
 )
 from wraft.core._state_machine.sources import sources_of
-from wraft.core._state_machine.values import difference
 from wraft.core._types import Release
 from wraft.core.errors import InvalidState
 
@@ -49,7 +49,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
     :raises ReleaseError: the State cannot be saved, or could lose data. Nothing was written
     """
     kind = type(state)
-    releases, (folder, home) = Releases(kind), _place_of(kind)
+    releases = Releases(kind)
+    folder, home = _place_of(kind)
     if (code := releases.code) is None:
         raise ReleaseError(f"{title} must be a top-level class in a source file")
     _check_initial_state(state)
@@ -69,7 +70,8 @@ def release_state(state: Any, title: str, say: Say, mode: Mode = "release") -> N
         if mode != "check":
             say(f"{title} has no changes since release {releases.number}")
     elif mode != "check":
-        release, files = Release(releases.next_number, code.fingerprint()), releases.files(amends)
+        release = Release(releases.next_number, code.fingerprint())
+        files = releases.files(amends)
         check_releasable(code)
         _check_copy(code, files, home)
         check_migration(earlier, Loaded(release.number, state), say)
@@ -87,7 +89,8 @@ def restore_releases(kind: type, others: Sequence[Path], discard: Sequence[str],
 
     :raises ReleaseError: a folder has none, or a pattern matches none
     """
-    (folder, home), app = _place_of(kind), app_name_of_class(kind)
+    folder, home = _place_of(kind)
+    app = app_name_of_class(kind)
     found: list[Path] = []
     for other in others:
         if not (copies := copies_in(other / RELEASES, home)):
@@ -170,7 +173,8 @@ def check_releasable(code: Code) -> None:
 def _check_copy(code: Code, files: Mapping[str, str], home: str) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         write_files(Path(scratch), files)
-        _load(copy := Copy(Path(scratch), home), "The copy of the State")
+        copy = Copy(Path(scratch), home)
+        _load(copy, "The copy of the State")
         _compare_modules(code, copy)
 
 

@@ -1,14 +1,85 @@
-"""Explains the mistakes in annotations for which msgspec's own errors are misleading."""
+"""Walks the types within an annotation, and explains mistakes that msgspec reports misleadingly."""
 
-from typing import Any, Final
+from collections.abc import Sequence
+from functools import cache
+from typing import Any, Final, TypeAlias
 
-from wraft.core._state_machine.digest import types_in
+import msgspec
+from msgspec import inspect
+from msgspec.structs import astuple
+
 from wraft.core._wire.decoding import type_info
 from wraft.core.errors import InvalidState
 
 IMPORT_ADVICE: Final = (
     "define or import its types at the top level of the module, and not under TYPE_CHECKING"
 )
+
+HasFields: TypeAlias = (
+    inspect.StructType | inspect.DataclassType | inspect.TypedDictType | inspect.NamedTupleType
+)
+
+
+@cache
+def type_or_any(kind: Any) -> inspect.Type:
+    """Like ``type_info``, but treat an annotation that msgspec does not support as ``Any``."""
+    try:
+        return type_info(kind)
+    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
+        return inspect.AnyType()
+
+
+def types_in(kind: Any) -> Sequence[inspect.Type]:
+    """Return this type and all types within it, at any depth."""
+    return _nodes_in(kind) if isinstance(kind, inspect.Type) else _types_in_annotation(kind)
+
+
+@cache
+def _types_in_annotation(kind: Any) -> Sequence[inspect.Type]:
+    return _nodes_in(type_or_any(kind))
+
+
+def _nodes_in(root: inspect.Type) -> Sequence[inspect.Type]:
+    waiting = [root]
+    found: dict[int, inspect.Type] = {}
+    while waiting:
+        node = waiting.pop()
+        if id(node) not in found:
+            found[id(node)] = node
+            waiting += child_types(node)
+    return list(found.values())
+
+
+def child_types(node: inspect.Type) -> list[inspect.Type]:
+    """Return the types directly within this one, such as those of its fields or items."""
+    children = []
+    for attribute in astuple(node):
+        values = attribute if type(attribute) is tuple else (attribute,)
+        for value in values:
+            if isinstance(value, inspect.Field):
+                children.append(value.type)
+            elif isinstance(value, inspect.Type):
+                children.append(value)
+    return children
+
+
+def members_of(kind: inspect.Type) -> list[inspect.Type]:
+    """Return the members of a union, or else the type itself, without any metadata."""
+    if isinstance(kind, inspect.Metadata):
+        return members_of(kind.type)
+    if isinstance(kind, inspect.UnionType):
+        return [member for one in kind.types for member in members_of(one)]
+    return [kind]
+
+
+def may_be_unset(field: inspect.Field) -> bool:
+    """``inspect`` reports the default ``UNSET``, which is never stored, as no default."""
+    return field.default is field.default_factory is msgspec.NODEFAULT
+
+
+def is_array(kind: HasFields) -> bool:
+    """Whether the fields are stored in order, without names."""
+    return isinstance(kind, inspect.NamedTupleType) or getattr(kind, "array_like", False)
 
 
 def check_annotation(kind: Any, user: str) -> None:

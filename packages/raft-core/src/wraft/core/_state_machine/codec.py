@@ -11,6 +11,7 @@ from typing import Any, Final
 import msgspec
 
 from wraft.core._redaction import hide_tokens
+from wraft.core._state_machine.annotations import types_in
 from wraft.core._state_machine.commands import (
     Call,
     CommandMethod,
@@ -20,7 +21,7 @@ from wraft.core._state_machine.commands import (
     queries_of,
 )
 from wraft.core._state_machine.cycles import encode
-from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.equality import find_difference
 from wraft.core._state_machine.failures import command_failure, message_of
 from wraft.core._state_machine.introspection import check_defaults, types_of_apply
 from wraft.core._state_machine.isolation import (
@@ -34,7 +35,6 @@ from wraft.core._state_machine.stored import CommandDecoder
 from wraft.core._state_machine.unstorable import unencodable_field
 from wraft.core._state_machine.values import (
     ValueChanged,
-    find_difference,
     has_any,
     is_exact_number,
     is_flat,

@@ -35,8 +35,10 @@ from msgspec.structs import asdict, astuple
 from wraft.core._context import Context
 from wraft.core._state_machine.annotations import IMPORT_ADVICE, check_annotation, reject_pydantic
 from wraft.core._state_machine.copying import copy_of
+from wraft.core._state_machine.equality import find_difference
+from wraft.core._state_machine.parts import is_hashable
 from wraft.core._state_machine.sources import remember_sources
-from wraft.core._state_machine.values import find_difference, is_exact_number, is_hashable
+from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import InvalidState, Refused
 

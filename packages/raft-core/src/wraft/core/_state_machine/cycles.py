@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from msgspec import msgpack
 
-from wraft.core._state_machine.values import field_names, has_fields
+from wraft.core._state_machine.parts import parts_of
 
 _IN_PYODIDE: Final = sys.platform == "emscripten"
 _USUAL_DEPTH: Final = 12
@@ -43,16 +43,8 @@ def _is_shallow(value: object) -> bool:
 
 
 def _search(value: Any, above: set[int]) -> None:
-    parts: Iterable[object]
-    if isinstance(value, dict):
-        parts = value.values()
-    elif isinstance(value, (list, tuple, set, frozenset)):
-        parts = value
-    else:
-        names = field_names(type(value)) if has_fields(type(value)) else ()
-        parts = [getattr(value, name, None) for name in names]
     above.add(id(value))
-    for part in filter(gc.is_tracked, parts):  # Nothing else can be part of a cycle.
+    for part in filter(gc.is_tracked, parts_of(value)):  # Nothing else can be part of a cycle.
         if id(part) in above:
             raise RecursionError(f"a {type(part).__name__} contains itself")
         _search(part, above)

@@ -1,47 +1,29 @@
-"""The digest of a State, which is equal for equal states across processes and Python versions.
+"""The digest of a State: a hash that equal States share, across processes and Python versions.
 
-Snapshot bytes are not: a set is ordered by its hashes, and the item 0 of a ``set[float]`` is
-restored as 0.0. The digest therefore ignores set order and treats whole floats as ints. It treats
-all NaNs as equal, because CPUs produce different ones. Dict order does count, although ``==``
-ignores it, because commands and views can see it and snapshots preserve it.
+Snapshot bytes would not do, because a set is ordered by its hashes. The digest therefore hashes the
+canonical encoding (``equality``). It does so field by field, so that two releases can compare the
+fields that they have in common.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
-from dataclasses import fields, is_dataclass
-from datetime import date, datetime, time, timedelta
-from decimal import Decimal
-from enum import Enum
 from functools import cache
 from hashlib import sha256
 from itertools import chain
 from operator import attrgetter
 from typing import Any, Final, get_origin
-from uuid import UUID
 from zlib import crc32
 
-import msgspec
 from msgspec import Struct, inspect
-from msgspec.msgpack import Ext
-from msgspec.structs import astuple
 
 from wraft.core._pace import Pace
-from wraft.core._wire.decoding import type_info
+from wraft.core._state_machine.annotations import child_types, type_or_any, types_in
+from wraft.core._state_machine.equality import encode_canonical
 from wraft.core.interfaces import ComparedState, SnapshotState
 
 DIGEST_BYTES: Final = 16
 
-_encode = msgspec.msgpack.Encoder(order="deterministic").encode
-_EXACT: Final = frozenset(
-    {str, int, bool, bytes, type(None), datetime, date, time, timedelta, Decimal, UUID}
-)
-"""Values of these types are encoded as they are."""
-_FLOAT: Final = frozenset({float})
-_ARRAYS: Final = frozenset({list, tuple})
 _UNPACED: Final = Pace()
 _ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError)
-_NAN: Final = Ext(1, b"")
-_UNSET: Final = Ext(2, b"")
 _MAX_PATH: Final = 8
 """Deeper values are not split into fields, or a tree would need a column for each node."""
 
@@ -106,15 +88,18 @@ def digest_of(
     if isinstance(state, ComparedState):
         columns[f"compared() {version} {_layout(kind)}"] = [state.compared()]
     elif is_compared(state):
-        of_fields = _columns([state], _type_info(kind), pace)
+        of_fields = _columns([state], type_or_any(kind), pace)
     parts, size = {}, 0
     for name, items in chain(columns.items(), of_fields):
-        # One value that cannot be stored must not turn off the comparison of all other fields.
-        with suppress(*(() if isinstance(state, ComparedState) else _ENCODE_ERRORS)):
-            data = _encode(_each(items, pace))
-            parts[name] = _hash(data)
-            size += len(data)
-            pace.add_bytes(data)
+        try:
+            data = encode_canonical(items, pace)
+        except _ENCODE_ERRORS:
+            if isinstance(state, ComparedState):
+                raise
+            continue  # One value that cannot be stored must not exempt all other fields.
+        parts[name] = _hash(data)
+        size += len(data)
+        pace.add_bytes(data)
     value = _hash(b"".join(parts[name] for name in sorted(parts)))
     return Digest(value, size, parts, is_compared(state), failed_count)
 
@@ -169,70 +154,9 @@ def _hash(data: bytes) -> bytes:
     return sha256(data).digest()[:DIGEST_BYTES]
 
 
-def _canonical(value: Any, pace: Pace) -> object:  # noqa: PLR0911 - one for each kind of value
-    """Return a value that ``_encode`` turns into the same bytes for all equal inputs."""
-    if type(value) in _EXACT:
-        return value
-    if isinstance(value, float):
-        if value.is_integer() and abs(value) < 2**63:
-            return int(value)
-        return value if value == value else _NAN  # noqa: PLR0124 - only NaN is not
-    pace.add()
-    if isinstance(value, Struct):
-        return value.__struct_config__.tag, [_canonical(item, pace) for item in astuple(value)]
-    if isinstance(value, (list, tuple)):
-        return _each(value, pace)
-    if isinstance(value, dict):
-        return _each(list(value), pace), _each(list(value.values()), pace)
-    if isinstance(value, (set, frozenset)):
-        is_exact = _EXACT.issuperset(map(type, value))
-        return sorted(map(_encode, value if is_exact else [_canonical(one, pace) for one in value]))
-    if is_dataclass(value):
-        return _each([getattr(value, field.name) for field in fields(value)], pace)
-    if hasattr(value, "__attrs_attrs__"):
-        return _each([getattr(value, field.name) for field in value.__attrs_attrs__], pace)
-    return _UNSET if value is msgspec.UNSET else value
-
-
-def encode_canonical(value: object, pace: Pace = _UNPACED) -> bytes:
-    """Encode a value so that equal values have equal bytes."""
-    return _encode(_canonical(value, pace))
-
-
-def _each(items: Sequence[Any], pace: Pace) -> object:
-    """Process values of one class together, which avoids most work in Python."""
-    kinds = set(map(type, items))
-    if kinds <= _EXACT:
-        return items
-    if kinds == _FLOAT and sum(map(abs, items)) < 2**63:  # So none is huge or NaN.
-        return [int(item) if item.is_integer() else item for item in items]
-    if kinds <= _ARRAYS and _EXACT.issuperset(map(type, chain.from_iterable(items))):
-        return items
-    if len(kinds) == 1 and _is_exact_enum(*kinds):
-        return items
-    if len(kinds) == 1 and isinstance(first := items[0], Struct):
-        names = first.__struct_fields__
-        columns = [_each(list(map(attrgetter(name), items)), pace) for name in names]
-        return {"tag": first.__struct_config__.tag, "count": len(items), "columns": columns}
-    return [_canonical(item, pace) for item in items]
-
-
-@cache
-def _is_exact_enum(kind: type) -> bool:
-    return issubclass(kind, Enum) and all(type(member.value) in _EXACT for member in kind)
-
-
-@cache
-def _type_info(kind: Any) -> inspect.Type:
-    try:
-        return type_info(kind)
-    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
-        return inspect.AnyType()
-
-
 @cache
 def _layout(kind: Any) -> str:
-    return _describe(_type_info(kind))
+    return _describe(type_or_any(kind))
 
 
 def _describe(kind: inspect.Type) -> str:
@@ -255,32 +179,5 @@ def _kinds(node: inspect.Type) -> str:
         case _ if hasattr(node, "fields"):
             parts = map(ascii, [getattr(node, "tag", None)])
         case _:
-            parts = map(_kinds, _children(node))
+            parts = map(_kinds, child_types(node))
     return f"{type(node).__name__}[{','.join(sorted(parts))}]"
-
-
-def types_in(kind: Any) -> Sequence[inspect.Type]:
-    """Return this type and all types within it, at any depth."""
-    return _nodes_in(kind) if isinstance(kind, inspect.Type) else _types_in_annotation(kind)
-
-
-@cache
-def _types_in_annotation(kind: Any) -> Sequence[inspect.Type]:
-    return _nodes_in(_type_info(kind))
-
-
-def _nodes_in(root: inspect.Type) -> Sequence[inspect.Type]:
-    waiting = [root]
-    found: dict[int, inspect.Type] = {}
-    while waiting:
-        node = waiting.pop()
-        if id(node) not in found:
-            found[id(node)] = node
-            waiting += _children(node)
-    return list(found.values())
-
-
-def _children(node: inspect.Type) -> list[inspect.Type]:
-    values = [item for part in astuple(node) for item in (part if type(part) is tuple else (part,))]
-    values = [value.type if isinstance(value, inspect.Field) else value for value in values]
-    return [value for value in values if isinstance(value, inspect.Type)]

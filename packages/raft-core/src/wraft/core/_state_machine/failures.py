@@ -13,7 +13,8 @@ from typing import Any, Final, get_type_hints
 from msgspec import Struct
 
 from wraft.core._state_machine.cycles import encode
-from wraft.core._state_machine.values import find_difference, is_exact_number
+from wraft.core._state_machine.equality import find_difference
+from wraft.core._state_machine.values import is_exact_number
 from wraft.core._wire.decoding import MsgpackDecoder
 from wraft.core.errors import CommandFailed, OutcomeUnknown, QuotaExceeded, RaftError, Refused
 

@@ -19,9 +19,8 @@ from types import (
 from typing import Any, Final
 
 from wraft.core._pace import Pace
-from wraft.core._state_machine.copying import field_setter
-from wraft.core._state_machine.digest import types_in
-from wraft.core._state_machine.values import field_names, has_fields, is_hashable
+from wraft.core._state_machine.annotations import types_in
+from wraft.core._state_machine.parts import field_names, field_setter, has_fields, is_hashable
 
 SMALL: Final = 500
 """Counting the references to this many objects takes about as long as applying a command."""

@@ -14,7 +14,7 @@ from typing import Any, Final, TypeVar
 
 from msgspec import inspect
 
-from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.annotations import types_in
 from wraft.core.errors import InvalidState
 
 T = TypeVar("T")

@@ -1,9 +1,9 @@
 """Recognizes *plain* values, which survive encoding without being decoded and compared.
 
 A value is plain if each of its parts has exactly the type of its annotation. The slower round trip
-(``values``) decides all other cases and explains each failure, so a check here may doubt a good
-value, but must never accept a bad one. Values of one class are checked as a column, which leaves
-most of the work to C.
+(``equality``) decides all other cases and explains each failure, so a check here may doubt a good
+value, but must never accept a bad one. It follows the annotation instead of the value, so that each
+check can be prepared once, and then run on a column of values (``parts``).
 """
 
 import re
@@ -23,12 +23,9 @@ from uuid import UUID
 from msgspec import Struct, UnsetType, inspect
 
 from wraft.core._pace import Pace
-from wraft.core._state_machine.stored import HasFields, is_array, may_be_unset
-from wraft.core._state_machine.values import is_mutable
+from wraft.core._state_machine.annotations import HasFields, is_array, may_be_unset, members_of
+from wraft.core._state_machine.parts import HELD_ONCE, SIMPLE, is_mutable, of_class
 from wraft.core._wire.decoding import type_info
-
-HELD_ONCE: Final = max(map(getrefcount, [object()])) + 1
-"""The reference count of an object that only its parent and the list of a search hold."""
 
 _MAX_DEPTH: Final = 100
 """Far below ``MAX_NESTING``, so a plain value is neither too deep nor cyclic."""
@@ -148,7 +145,7 @@ class _Shapes:
         """Return the shape of a type. In a recursive type, it may be filled in only later."""
         if id(node) not in self._known:
             shape = self._known[id(node)] = {}
-            members = list(_members(node))
+            members = members_of(node)
             for member in members:
                 for kind, check in self._checks(member):
                     shape[kind] = _with_constraints(member, check)
@@ -188,16 +185,6 @@ class _Shapes:
         yield kind, _with_round_trip(node.cls, check) if _has_hooks(kind, node) else check
 
 
-def _members(node: inspect.Type) -> Iterator[inspect.Type]:
-    if isinstance(node, inspect.Metadata):
-        yield from _members(node.type)
-    elif isinstance(node, inspect.UnionType):
-        for member in node.types:
-            yield from _members(member)
-    else:
-        yield node
-
-
 def _has_hooks(kind: Any, node: HasFields) -> bool:
     """Whether decoding this class may do more than to assign its fields."""
     if hasattr(kind, "__post_init__") or hasattr(kind, "__attrs_attrs__"):
@@ -234,13 +221,9 @@ def _check_column(values: Iterable[object], shape: _Shape, walk: _Walk | None, d
         kinds = {*map(type, batch)}
         for kind in kinds:
             if check := shape[kind]:
-                check(batch if len(kinds) == 1 else _of_class(kind, batch), walk, depth + 1)
+                check(batch if len(kinds) == 1 else of_class(kind, batch), walk, depth + 1)
         if walk:
             walk.pace.add(len(batch))
-
-
-def _of_class(kind: type, values: list[object]) -> list[object]:
-    return [value for value in values if type(value) is kind]
 
 
 def _check_zone(values: list[datetime | time], _walk: _Walk | None, _depth: int) -> None:
@@ -283,7 +266,8 @@ def _with_round_trip(kind: Any, inner: _Check) -> _Check:
 
 
 def _check_fields(kind: type, shapes: dict[str, _Shape]) -> _Check:
-    fields, names = [(attrgetter(name), shape) for name, shape in shapes.items()], set(shapes)
+    fields = [(attrgetter(name), shape) for name, shape in shapes.items()]
+    names = set(shapes)
     has_dict, mutable = bool(kind.__dictoffset__), is_mutable(kind)
 
     def check(values: list[object], walk: _Walk | None, depth: int) -> None:
@@ -350,7 +334,7 @@ def _check_tuple(shapes: list[_Shape]) -> _Check:
     return check
 
 
-_ANY: Final[_Shape] = dict.fromkeys((NoneType, bool, int, float, str, bytes))
+_ANY: Final[_Shape] = dict.fromkeys(SIMPLE)
 """What decodes to the same type without an annotation."""
 _ANY[list] = _check_items(list, _ANY)
 _ANY[dict] = _check_dict(_ANY, _ANY)

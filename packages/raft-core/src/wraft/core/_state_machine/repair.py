@@ -1,10 +1,10 @@
 """Makes a State equal to a copy of it again, by replacing only the parts that differ.
 
-Neither ``==`` nor the encoding reveals every change. After ``self.done = self.todo``, two empty
-lists have become one, and a datetime encodes alike in every time zone. So values are compared by
-columns, which leaves most of the work to C, and a mutable object is kept only if nothing but its
-parent refers to it. That also makes it safe to repair in place, since it cannot be a global or part
-of a cycle. Reference counts only decide how much is copied, so all members get the same result.
+Whether a part can be kept is a stricter question than whether it is equal (``equality``): after
+``self.done = self.todo``, two empty lists are still equal, but have become one. So a mutable object
+is kept only if nothing but its parent refers to it. That also makes it safe to repair in place,
+since it cannot be a global or part of a cycle. The answer may be "no" whenever that is faster,
+because it only decides how much is copied, and so all members get the same result.
 
 A *slice* is a temporary list of a State's values. No value may be in two slices while its
 references are counted.
@@ -16,24 +16,29 @@ from copy import deepcopy
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from functools import cache
-from itertools import chain, islice, repeat
+from itertools import chain, repeat
 from operator import attrgetter, is_
 from sys import getrefcount
-from types import NoneType, UnionType
+from types import UnionType
 from typing import Any, Final, Union, get_args, get_origin, get_type_hints
 from uuid import UUID
 
 from wraft.core._pace import Pace, long_step
-from wraft.core._state_machine.copying import (
-    copy_of,
+from wraft.core._state_machine.copying import copy_of, paced, shallow_copier
+from wraft.core._state_machine.cycles import encode
+from wraft.core._state_machine.parts import (
+    HELD_ONCE,
+    SIMPLE,
+    columns_of,
+    field_names,
     field_setter,
     has_only_fields,
     is_atomic,
-    paced,
-    shallow_copier,
+    is_hashable,
+    is_mutable,
+    of_class,
+    slices,
 )
-from wraft.core._state_machine.cycles import encode
-from wraft.core._state_machine.values import field_names, has_fields, is_hashable, is_mutable
 
 _SLICE: Final = 512
 """Few enough values to stay in the processor's cache."""
@@ -41,10 +46,7 @@ _FEW: Final = 16
 """How many values are worth handling one by one."""
 _MAX_DEPTH: Final = 4
 """Deeper values are replaced whole, because each level repeats a part of the comparison."""
-_UNSHARED: Final = 3
-"""The references from a value's parent, its slice and the call that counts them."""
 
-_SIMPLE: Final = frozenset({str, int, float, bool, bytes, NoneType})
 _EXACT_EQUALITY: Final = frozenset({str, int, bool, bytes, bytearray, date, timedelta, UUID})
 _zone: Final = attrgetter("tzinfo", "fold")
 
@@ -91,9 +93,9 @@ class _Repair:
         kind = type(others[0])
         is_single = len(ones) == 1 and type(ones[0]) is kind
         if not is_single or depth >= _MAX_DEPTH or _has_shared(ones) or _has_shared(others):
-            return self._are_same(ones, others)
+            return self._can_keep(ones, others)
         is_long = kind in (list, dict) and len(others[0]) > _SLICE
-        if not is_long and self._are_same(ones, others):
+        if not is_long and self._can_keep(ones, others):
             return True
         if kind is list:
             self._repair_list(ones[0], others[0], depth + 1)
@@ -110,7 +112,7 @@ class _Repair:
         for start in range(0, len(other), size):
             part = slice(start, min(start + size, len(other)))
             if surplus := len(one) - len(other):
-                if self._are_same(one[part], other[part]):
+                if self._can_keep(one[part], other[part]):
                     continue
                 # Items were probably inserted or removed here, so this aligns the rest.
                 one[start : start + max(surplus, 0)] = [None] * -surplus
@@ -121,10 +123,10 @@ class _Repair:
     def _repair_dict(self, one: dict[Any, Any], other: dict[Any, Any], depth: int) -> None:
         while len(one) > len(other):  # New keys come last.
             one.popitem()
-        if len(one) < len(other) or not self._are_same_columns(one, other):
+        if len(one) < len(other) or not self._can_keep_columns(one, other):
             self._use_keys(one, other)
         size = _slice_size(other)
-        columns = (_slices(column, size) for column in (other, one.values(), other.values()))
+        columns = (slices(column, size) for column in (other, one.values(), other.values()))
         for keys, ones, others in zip(*columns, strict=True):
             if not self._repair_in_place(ones, others, depth):
                 one.update(zip(keys, self._copy(others), strict=True))
@@ -139,67 +141,68 @@ class _Repair:
         if kinds and _has_shared(others):
             raise _SharedInSource
         for kind in kinds:
-            for column in _columns(kind, _of_kind(kind, others)):
-                for part in _slices(column):
+            for column in columns_of(kind, of_class(kind, others), hashed=False):
+                for part in slices(column, _SLICE):
                     self._require_unshared(part)
 
-    def _are_same_columns(
+    def _can_keep_columns(
         self, ones: Iterable[Any], others: Iterable[Any], *, encode_alike: bool = False
     ) -> bool:
-        for pair in zip(_slices(ones), _slices(others), strict=True):
-            if not self._are_same(pair[0], pair[1], encode_alike=encode_alike):
+        for pair in zip(slices(ones, _SLICE), slices(others, _SLICE), strict=True):
+            if not self._can_keep(pair[0], pair[1], encode_alike=encode_alike):
                 return False
         return True
 
-    def _are_same(self, ones: list[Any], others: list[Any], *, encode_alike: bool = False) -> bool:
-        """Whether no command could tell two slices apart. When in doubt, they differ."""
+    def _can_keep(self, ones: list[Any], others: list[Any], *, encode_alike: bool = False) -> bool:
+        """Whether ``ones`` is as good as a fresh copy of ``others``. When in doubt, it is not."""
         self._pace.add(len(others) + _FEW)
         types = list(map(type, others))
         if types != list(map(type, ones)):
             return False
         is_uniform = types.count(types[0]) == len(types)  # faster than hashing them
         kinds = {types[0]} if is_uniform else set(types)
-        if encode_alike and kinds <= _SIMPLE:
+        if encode_alike and kinds <= SIMPLE:
             return True
         if not all(map(is_atomic, kinds)) and (_has_shared(ones) or _has_shared(others)):
             return False
         if is_uniform:
-            return self._are_same_of_kind(ones, others, encode_alike=encode_alike)
+            return self._can_keep_of_kind(ones, others, encode_alike=encode_alike)
         for kind in kinds:
-            ours, theirs = _of_kind(kind, ones), _of_kind(kind, others)
-            if not self._are_same_of_kind(ours, theirs, encode_alike=encode_alike):
+            ours, theirs = of_class(kind, ones), of_class(kind, others)
+            if not self._can_keep_of_kind(ours, theirs, encode_alike=encode_alike):
                 return False
         return True
 
-    def _are_same_of_kind(self, ones: list[Any], others: list[Any], *, encode_alike: bool) -> bool:
+    def _can_keep_of_kind(self, ones: list[Any], others: list[Any], *, encode_alike: bool) -> bool:
         kind = type(others[0])
         if kind in (set, frozenset):
-            return self._are_same_sets(ones, others)
+            return self._can_keep_sets(ones, others)
         if kind in (list, dict) or issubclass(kind, tuple):
             if not encode_alike and list(map(len, ones)) != list(map(len, others)):
                 return False
         elif not (has_only_fields(kind, ones) and has_only_fields(kind, others)):
-            return _are_same_scalars(kind, ones, others)
+            return _can_keep_scalars(kind, ones, others)
         if not encode_alike and len(ones) >= _FEW:  # This settles all simple fields in one call.
             with suppress(Exception):  # The user's values.
                 encode_alike = encode(ones) == encode(others)
-        ours, theirs = (_columns(kind, each, skip_simple=encode_alike) for each in (ones, others))
+        names = _fields_that_are_not_simple if encode_alike else field_names
+        ours, theirs = columns_of(kind, ones, names=names), columns_of(kind, others, names=names)
         try:
             for one, other in zip(ours, theirs, strict=True):
-                if not self._are_same_columns(one, other, encode_alike=encode_alike):
+                if not self._can_keep_columns(one, other, encode_alike=encode_alike):
                     return False
         except AttributeError:  # A field was deleted.
             return False
         return True
 
-    def _are_same_sets(self, ones: list[Any], others: list[Any]) -> bool:
+    def _can_keep_sets(self, ones: list[Any], others: list[Any]) -> bool:
         """``==`` would send no heartbeats, and would take ``{1}`` for ``{True}``."""
         if list(map(len, ones)) != list(map(len, others)):
             return False
-        if self._are_same_columns(chain(*ones), chain(*others)):
+        if self._can_keep_columns(chain(*ones), chain(*others)):
             return True
         ordered = chain.from_iterable(map(self._in_order_of, others, ones))
-        return self._are_same_columns(ordered, chain(*others))
+        return self._can_keep_columns(ordered, chain(*others))
 
     def _in_order_of(self, other: set[Any], one: set[Any]) -> Iterator[Any]:
         members = dict(zip(one, paced(one, self._on_progress), strict=True))
@@ -212,7 +215,7 @@ class _Repair:
         one.update(zip(other, paced(values, self._on_progress), strict=True))
 
 
-def _are_same_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
+def _can_keep_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
     if kind in _EXACT_EQUALITY:
         return ones == others
     if all(map(is_, ones, others)):
@@ -229,37 +232,15 @@ def _are_same_scalars(kind: type, ones: list[Any], others: list[Any]) -> bool:
 def _has_shared(values: list[Any]) -> bool:
     """Whether a slice has a mutable value that something besides its parent refers to."""
     counts = list(map(getrefcount, values))
-    if sum(counts) == _UNSHARED * len(counts):
+    if sum(counts) == HELD_ONCE * len(counts):
         return False
-    shared = tuple(one for one, count in zip(values, counts, strict=True) if count > _UNSHARED)
+    shared = tuple(one for one, count in zip(values, counts, strict=True) if count > HELD_ONCE)
     kinds = [kind for kind in set(map(type, shared)) if not is_atomic(kind)]
     return bool(kinds) and (any(map(is_mutable, kinds)) or not is_hashable(shared))
 
 
-def _slices(values: Iterable[Any], size: int = _SLICE) -> Iterator[list[Any]]:
-    rest = iter(values)
-    while part := list(islice(rest, size)):
-        yield part
-
-
 def _slice_size(container: list[Any] | dict[Any, Any]) -> int:
     return min(max(len(container) // _FEW, 1), _SLICE)
-
-
-def _of_kind(kind: type, values: list[Any]) -> list[Any]:
-    return [value for value in values if type(value) is kind]
-
-
-def _columns(kind: Any, values: list[Any], *, skip_simple: bool = False) -> list[Iterable[Any]]:
-    """Return the parts of values of one type. The columns are lazy, so they hold no references."""
-    if issubclass(kind, dict):
-        return [chain.from_iterable(values), chain.from_iterable(map(dict.values, values))]
-    if issubclass(kind, list | tuple):
-        return [chain.from_iterable(values)]
-    if not has_fields(kind):
-        return []
-    names = _fields_that_are_not_simple(kind) if skip_simple else field_names(kind)
-    return [map(attrgetter(name), values) for name in names]
 
 
 @cache
@@ -273,7 +254,7 @@ def _fields_that_are_not_simple(kind: type) -> tuple[str, ...]:
 
 def _is_simple(hint: Any) -> bool:
     members = get_args(hint) if get_origin(hint) in (Union, UnionType) else (hint,)
-    return all(type(member) is type and member in _SIMPLE for member in members)
+    return all(type(member) is type and member in SIMPLE for member in members)
 
 
 def _copy_graph(target: Any, source: Any, pace: Pace) -> None:

@@ -20,8 +20,7 @@ from contextlib import suppress
 from enum import Enum
 from functools import cache, cached_property
 from inspect import get_annotations
-from itertools import chain, compress, islice
-from operator import attrgetter
+from itertools import compress, islice
 from types import ModuleType
 from typing import Any, Final, get_origin
 
@@ -29,13 +28,21 @@ from msgspec import inspect
 
 from wraft.core._context import Context
 from wraft.core._pace import Pace, long_step
-from wraft.core._state_machine.copying import copy_into, copy_of, field_setter
-from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.annotations import types_in
+from wraft.core._state_machine.copying import copy_into, copy_of
 from wraft.core._state_machine.failures import clear_locals
 from wraft.core._state_machine.global_data import SMALL, GlobalData, References
 from wraft.core._state_machine.introspection import apply_function, types_of_apply
-from wraft.core._state_machine.plain import HELD_ONCE
-from wraft.core._state_machine.values import ValueChanged, field_names, has_fields, is_hashable
+from wraft.core._state_machine.parts import (
+    HELD_ONCE,
+    columns_of,
+    field_names,
+    field_setter,
+    has_fields,
+    is_hashable,
+    of_class,
+)
+from wraft.core._state_machine.values import ValueChanged
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 
@@ -137,10 +144,8 @@ class Sharing:
         if self.error is None and (self._runs or not is_custom):
             held = _held_elsewhere(state, self._on_progress)
             unknown = {id(one): name for name, one in held if one not in self._globals}
-            for other in copies if unknown and not is_custom else ():
-                for _, one in _held_elsewhere(other, self._on_progress):
-                    if id(one) in unknown and not is_hashable(one):
-                        self._fail(unknown[id(one)])
+            if unknown and not is_custom:
+                self._require_separate(unknown, copies)
             if known := [(name, one) for name, one in held if one in self._globals]:
                 self._require_unchanged(known)
                 if self._is_in_large_table(one for _, one in known):
@@ -150,6 +155,13 @@ class Sharing:
                     copy_into(each, each, self._on_progress)
         if self.error is not None:
             raise SharedObject(self.error)
+
+    def _require_separate(self, unknown: dict[int, str], copies: Sequence[State]) -> None:
+        """Fail if a copy also holds one of these objects, each given as its id and its field."""
+        for other in copies:
+            for _, one in _held_elsewhere(other, self._on_progress):
+                if id(one) in unknown and not is_hashable(one):
+                    self._fail(unknown[id(one)])
 
     def _is_sampled(self, command: type) -> bool:
         """Count large tables in a command's first runs, and then ever more rarely."""
@@ -331,7 +343,7 @@ def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
         kinds: set[Any] = set(map(type, column))
         for kind in filter(_may_hold_objects, kinds):
             if len(kinds) > 1:
-                todo.append([one for one in column if type(one) is kind])
+                todo.append(of_class(kind, column))
                 continue
             if kind.__hash__ not in (None, object.__hash__) and is_hashable(tuple(column)):
                 continue  # Immutable values may be shared.
@@ -346,13 +358,10 @@ def _search(roots: list[Any], pace: Pace) -> Iterable[object]:
 
 
 def _columns_in(kind: Any, values: list[Any]) -> list[list[Any]]:
-    if issubclass(kind, dict):
-        return [list(chain.from_iterable(map(dict.values, values)))]
-    if issubclass(kind, set):
-        return []
-    if has_fields(kind):
+    """Return the parts that may be mutable. A custom State may hold objects of any class."""
+    if issubclass(kind, dict | set) or has_fields(kind):
         with suppress(AttributeError):  # A field was deleted.
-            return [list(map(attrgetter(name), values)) for name in _nested_fields(kind)]
+            return list(map(list, columns_of(kind, values, names=_nested_fields, hashed=False)))
     return [gc.get_referents(*values)]
 
 

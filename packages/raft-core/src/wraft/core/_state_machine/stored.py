@@ -12,16 +12,22 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from itertools import repeat
-from typing import Any, Final, Generic, NamedTuple, TypeAlias, TypeVar, get_origin
+from typing import Any, Final, Generic, NamedTuple, TypeVar, get_origin
 
 import msgspec
 from msgspec import DecodeError, Raw, ValidationError, inspect
 
 from wraft.core._pace import Pace
-from wraft.core._state_machine.copying import field_setter
-from wraft.core._state_machine.digest import types_in
+from wraft.core._state_machine.annotations import (
+    HasFields,
+    is_array,
+    may_be_unset,
+    members_of,
+    types_in,
+)
 from wraft.core._state_machine.isolation import isolated
-from wraft.core._state_machine.values import has_fields, is_flat, is_hashable
+from wraft.core._state_machine.parts import field_setter, has_fields, is_hashable
+from wraft.core._state_machine.values import is_flat
 from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder, type_info
 
 T = TypeVar("T")
@@ -37,10 +43,6 @@ _FEW: Final = 16
 """A longer collection is compared by its encoding before Python visits its items."""
 _MAX_NAMED: Final = 4
 """The maximum number of fields named in an error."""
-
-HasFields: TypeAlias = (
-    inspect.StructType | inspect.DataclassType | inspect.TypedDictType | inspect.NamedTupleType
-)
 
 
 class SchemaMismatch(ValidationError):
@@ -326,20 +328,10 @@ def _differences(
 
 def _outer_level(data: Raw, kind: inspect.Type) -> Any:
     """Decode no more than the type has. An unknown field could hold keys whose hashes collide."""
-    members = [getattr(one, "type", one) for one in getattr(kind, "types", (kind,))]
+    members = members_of(kind)
     with suppress(DecodeError):
         return (_decode_items if inspect.DictType in map(type, members) else _decode_fields)(data)
     return None
-
-
-def may_be_unset(field: inspect.Field) -> bool:
-    """``inspect`` reports the default ``UNSET``, which is never stored, as no default."""
-    return field.default is field.default_factory is msgspec.NODEFAULT
-
-
-def is_array(kind: HasFields) -> bool:
-    """Whether the fields are stored in order, without names."""
-    return isinstance(kind, inspect.NamedTupleType) or getattr(kind, "array_like", False)
 
 
 def fields_by_name(

@@ -16,9 +16,12 @@ from uuid import UUID
 import msgspec
 from msgspec import UNSET, inspect
 
+from wraft.core._state_machine.annotations import HasFields, is_array, members_of
 from wraft.core._state_machine.cycles import encode, require_acyclic
-from wraft.core._state_machine.stored import HasFields, fields_by_name, is_array
-from wraft.core._state_machine.values import ValueChanged, difference, field_names, has_fields
+from wraft.core._state_machine.equality import difference
+from wraft.core._state_machine.parts import field_names, has_fields
+from wraft.core._state_machine.stored import fields_by_name
+from wraft.core._state_machine.values import ValueChanged
 from wraft.core._wire.decoding import MsgpackDecoder
 
 _ENCODE_ERRORS: Final = (TypeError, ValueError, OverflowError, AttributeError, RecursionError)
@@ -82,7 +85,7 @@ def _text(value: object) -> str:
 
 def to_stored(value: Any, kind: inspect.Type) -> Any:
     """Return a value as ``migrate`` gets it. Parts that break their annotation are unchanged."""
-    for one in _members(kind):
+    for one in members_of(kind):
         if isinstance(one, HasFields) and type(value) is _class_of(one):
             return _fields_to_stored(value, one)
         if isinstance(one, inspect.DictType) and type(value) is dict:
@@ -110,7 +113,7 @@ def _fields_to_stored(value: Any, kind: HasFields) -> Any:
 
 def from_stored(stored: Any, kind: inspect.Type) -> Any:
     """The inverse of ``to_stored``. Exceptions from ``__post_init__`` propagate."""
-    members = _members(kind)
+    members = members_of(kind)
     for one in members:
         if isinstance(one, HasFields) and (values := _stored_fields(stored, one)) is not None:
             return _fields_from_stored(values, one)
@@ -154,14 +157,6 @@ def _fields_from_stored(stored: dict[str, Any], kind: HasFields) -> Any:
                 f"{owner}.__post_init__ changes the stored {name}: let it only validate"
             )
     return made
-
-
-def _members(kind: inspect.Type) -> list[inspect.Type]:
-    if isinstance(kind, inspect.Metadata):
-        return _members(kind.type)
-    if isinstance(kind, inspect.UnionType):
-        return [member for one in kind.types for member in _members(one)]
-    return [kind]
 
 
 def _class_of(kind: HasFields) -> Any:

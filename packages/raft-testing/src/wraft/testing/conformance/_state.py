@@ -10,10 +10,10 @@ import msgspec
 
 from wraft.core import Call, Context
 from wraft.core._state_machine.digest import digest_of
+from wraft.core._state_machine.equality import difference
 from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.sharing import Sharing
 from wraft.core._state_machine.state_machine import StateMachine
-from wraft.core._state_machine.values import difference
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
@@ -102,7 +102,8 @@ class StateConformance:
                     f"the result of {command!r} does not have the annotated type: {error}"
                 ) from error
             assert decoded == result, f"{result!r} was decoded as {decoded!r}"
-            given, arrived = type(result), type(decoded)
+            given = type(result)
+            arrived = type(decoded)
             is_same_type = arrived is given or (given, arrived) == (int, float)
             assert is_same_type, f"{result!r} was decoded as {decoded!r}"
 
@@ -225,9 +226,7 @@ class StateConformance:
         commands = self._commands
         assert commands, "commands() returned none"
         try:
-            log = [
-                machine.own.codec.encode_command(command, for_timer=True) for command in commands
-            ]
+            log = [machine.codec.encode_command(command, for_timer=True) for command in commands]
         except TypeError as error:
             raise AssertionError(str(error)) from error
         return [msgspec.msgpack.decode(data, type=command_type) for data in log]
