@@ -331,7 +331,7 @@ class Client(Generic[S_co]):
         :raises QueryFailed: the query raised another exception or took too long, or no member's
             program has it
         :raises TooLarge: the result exceeds 16 MiB
-        :raises NoLeader: no member answered in time
+        :raises NoLeader: no member answered in time, or the query appears to have blocked one
         :raises PermissionDenied: the token does not allow reading the State
         :raises TypeError: this is not a query of the State, or an argument would change on the way
         """
@@ -395,6 +395,12 @@ class Client(Generic[S_co]):
                         return await self._ask(ask, on_page)
                     except NoLeader as error:
                         reason = str(error)
+        except _MemberBlocked:
+            raise NoLeader(
+                f"the member stopped responding during {ask.method}, so nothing was read. The "
+                "query was not sent to another member, because it may be the cause. If it "
+                "processes much of the State, make it do less, or keep an index in the State"
+            ) from None
         except TimeoutError:
             if not self._is_served:
                 reason = f"no member is connected: {self._error}"
@@ -467,6 +473,7 @@ class Client(Generic[S_co]):
                 self._batches.on_answers(message)
             case LeaderChanged() as change:
                 self._batches.on_leader(change)
+                self._queries.on_leader(change)
                 self._leave_without_leader(change)
             case Rejected(reason):
                 self._fail_connect(ClientRejected(reason))
@@ -477,6 +484,7 @@ class Client(Generic[S_co]):
                 self._batches.on_release(release)
             case PauseAllowance(seconds):
                 self._reconnection.allow_pauses(seconds)
+                self._queries.on_pause_allowance(seconds)
             case Welcome() as welcome:
                 self._on_welcome(welcome)
 
@@ -670,17 +678,27 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
 }
 
 
+class _MemberBlocked(Exception):
+    """A member fell silent after it was sent this query."""
+
+
 @dataclass
 class _PendingQuery:
+    method: str
     message: bytes
     answered: asyncio.Future[bytes]
     on_page: Callable[[], None]
     needs_leader: bool
+    sent_at: float = 0.0
     pages: bytearray = field(default_factory=bytearray)
 
 
 class PendingQueries:
     """Tracks unanswered queries, and resends them whenever the client connects to a member.
+
+    A member cannot interrupt a single call such as `sorted`, so resending a slow query on a large
+    state would block one member after another. If a member exceeds its pause allowance, a read
+    therefore fails instead, unless its method is known to be fast.
 
     :param send: sends a message to the member, if one is connected
     """
@@ -690,6 +708,10 @@ class PendingQueries:
         self._is_connected = False
         self._numbers = count()
         self._pending: dict[int, _PendingQuery] = {}
+        self._has_leader = True
+        self._pause_allowance = 0.0
+        self._fast_methods: set[str] = set()
+        """The methods that have been answered since the pause allowance last grew."""
         self.answers = 0
         """Counts the answers and pages of reads. Watches do not count: they need no leader."""
 
@@ -711,9 +733,10 @@ class PendingQueries:
         if len(message) > PAGE_BYTES:  # It would break every connection that it is resent on.
             raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
         answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-        self._pending[number] = _PendingQuery(message, answered, on_page, needs_leader=not ask.wait)
+        pending = _PendingQuery(ask.method, message, answered, on_page, needs_leader=not ask.wait)
+        self._pending[number] = pending
         if self._is_connected:
-            self._send(message)
+            self._send_query(pending)
         try:
             return await answered
         except asyncio.CancelledError:
@@ -722,9 +745,35 @@ class PendingQueries:
         finally:
             del self._pending[number]
 
+    def _send_query(self, pending: _PendingQuery) -> None:
+        pending.sent_at = pending.answered.get_loop().time()
+        self._send(pending.message)
+
+    def on_leader(self, change: LeaderChanged) -> None:
+        """Note whether the member has a leader, without which it runs no query for a read."""
+        self._has_leader = change.leader is not None
+
+    def on_pause_allowance(self, seconds: float) -> None:
+        """Note how long the member's state can keep it busy."""
+        if seconds > self._pause_allowance:
+            self._fast_methods.clear()
+        self._pause_allowance = seconds
+
     def on_lost(self) -> None:
         """No member is connected."""
+        if self._is_connected and self._has_leader and self._pause_allowance:
+            for pending in self._pending.values():
+                if self._may_have_blocked(pending):
+                    pending.answered.set_exception(_MemberBlocked())
         self._is_connected = False
+        self._pause_allowance = 0.0
+
+    def _may_have_blocked(self, pending: _PendingQuery) -> bool:
+        is_read = pending.needs_leader and pending.method
+        has_answer = pending.answered.done() or pending.pages
+        if not is_read or has_answer or pending.method in self._fast_methods:
+            return False
+        return pending.answered.get_loop().time() - pending.sent_at > self._pause_allowance
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:
         for pending in self._pending.values():
@@ -736,7 +785,8 @@ class PendingQueries:
         self._is_connected = True
         for pending in self._pending.values():
             pending.pages = bytearray()  # This member may answer from a later state.
-            self._send(pending.message)
+            if not pending.answered.done():
+                self._send_query(pending)
 
     def on_answer(self, answer: Answered | ErrorResponse) -> None:
         """Complete a query with its answer or error."""
@@ -745,6 +795,7 @@ class PendingQueries:
             return
         if isinstance(answer, Answered):
             self.answers += pending.needs_leader
+            self._fast_methods.add(pending.method)
             pending.answered.set_result(answer.answer)
         elif answer.refusal:
             pending.answered.set_exception(command_failure(answer.refusal))
@@ -761,6 +812,7 @@ class PendingQueries:
             pending.pages += page.data
             pending.on_page()
             if page.is_last:
+                self._fast_methods.add(pending.method)
                 pending.answered.set_result(bytes(pending.pages))
 
 
