@@ -207,6 +207,25 @@ async def test_a_query_that_overruns_in_c_leaves_no_timer_to_stop_the_member(ser
     assert timer == (0, 0)
 
 
+@pytest.mark.real_clock
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no timer for processor time")
+async def test_a_query_leaves_the_hosts_signal_handler_and_timer_in_place(server: Any) -> None:
+    server.queries._limit = 0.005
+    handler = Mock()
+    original = signal.signal(signal.SIGVTALRM, handler)
+    signal.setitimer(signal.ITIMER_VIRTUAL, 1000, 500)
+    try:
+        with pytest.raises(QueryFailed, match="was stopped after"):
+            server.queries.limit("find", lambda: any(n < 0 for n in range(10**9)))
+        assert signal.getsignal(signal.SIGVTALRM) is handler
+        remaining, interval = signal.getitimer(signal.ITIMER_VIRTUAL)
+        assert remaining > interval == 500
+        handler.assert_not_called()
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, original)
+
+
 @pytest.mark.parametrize("how", ["query", "watch", "request"])
 async def test_large_arguments_are_never_decoded(server: Any, how: str) -> None:
     """Equal hashes make building a set quadratic, and no signal can interrupt that."""

@@ -9,13 +9,10 @@ writes down much.
 from __future__ import annotations
 
 import asyncio
-import signal
-import threading
 import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
-from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
@@ -24,6 +21,7 @@ from wraft.core import MsgpackDecoder, Query, QueryFailed, RaftError, TooLarge
 from wraft.core.unstable import Codec, ValueChanged, active_state, run_query
 from wraft.node._errors import UnknownQuery
 from wraft.node._service.messages import Ask, digest_of
+from wraft.node._service.time_limit import TimeLimitExceeded, call_with_time_limit
 
 if TYPE_CHECKING:  # The CLI imports this module, but should not load the algorithm.
     from wraft.core import Node
@@ -68,20 +66,14 @@ class Queries:
         """At least the size of `_results`."""
         self._is_observing = False
         self._runs = Counter[str]()
-
-    @cached_property
-    def _limit(self) -> float:
-        """The processor time that a query gets, or 0 if this thread cannot be interrupted."""
-        if threading.current_thread() is threading.main_thread() and hasattr(signal, "setitimer"):
-            signal.signal(signal.SIGVTALRM, _interrupt)  # This takes longer than most queries.
-            return self._node.config.election_timeout / 2
-        return 0
+        self._limit = node.config.election_timeout / 2
+        """The seconds of processor time that a query gets."""
 
     async def read(self, query: Query[Any, Any], seconds: float | None = None) -> bytes:
         """Return the encoded result of a linearizable read. Raises as `Client.read` does."""
         # As its callback, the query would run outside of the caller's `Budget`.
         await self._node.admin.confirm_leader(timeout=seconds)
-        return self._run(query, self.codec)
+        return self._run(type(query).__name__, lambda: query, self.codec)
 
     def answer(self, ask: Ask, *, is_older: bool = False) -> bytes:
         """Return the encoded result of a client's query on the current state.
@@ -90,14 +82,10 @@ class Queries:
             switches, the active release answers it, as it does on members that are not updated
         """
         codec = self._active_codec() if is_older else self.codec
-        try:
-            decode = partial(codec.decode_query, ask.method, ask.query)
-            query = self.limit(ask.method, decode, ask.query)
-        except (KeyError, msgspec.DecodeError) as error:
-            raise UnknownQuery(
-                f"the member's program lacks the query {ask.method} with these arguments ({error})"
-            ) from error
-        return self._run(query, codec)
+        if ask.method not in codec.queries:
+            raise UnknownQuery(f"the member's program lacks the query {ask.method}")
+        _check_size(ask.method, ask.query)
+        return self._run(ask.method, lambda: _decode(ask, codec), codec)
 
     def _active_codec(self) -> Codec:
         state = active_state(self._node)
@@ -111,19 +99,10 @@ class Queries:
         :raises QueryFailed: it takes too long
         :raises TooLarge: the `arguments` that it would decode are too large
         """
-        if len(arguments) > MAX_ARGUMENT_BYTES:
-            raise TooLarge(f"the arguments of {name} have more than {MAX_ARGUMENT_BYTES} bytes")
-        if not self._limit:
-            return work()
+        _check_size(name, arguments)
         try:
-            try:  # No context manager: a late signal would interrupt its `__exit__`.
-                _TooSlow.is_armed = True
-                signal.setitimer(signal.ITIMER_VIRTUAL, self._limit, self._limit)
-                return work()
-            finally:
-                _TooSlow.is_armed = False
-                signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        except _TooSlow:
+            return call_with_time_limit(work, self._limit)
+        except TimeLimitExceeded:
             raise QueryFailed(
                 f"{name} was stopped after {self._limit:g} s, because it blocks the "
                 "member: make it do less, or keep an index in the State"
@@ -183,16 +162,20 @@ class Queries:
                 turn.set_result(None)
         self._due.clear()
 
-    def _run(self, query: Query[Any, Any], codec: Codec) -> bytes:
-        """Run a query. Check runs 1, 2, 4, 8... of each method for changes, which is expensive."""
-        name = type(query).__name__
-        self._runs[name] += 1
+    def _run(self, name: str, get_query: Callable[[], Query[Any, Any]], codec: Codec) -> bytes:
+        """Decode and run a query within the time limit, and check that it modifies nothing."""
+
+        def run() -> bytes:
+            return self._evaluate(get_query(), codec)
+
         if codec is self.codec and name not in self._active_codec().queries:
             _ = self._node.state  # Its migration must not count towards the query's time.
-        result = self.limit(name, lambda: self._evaluate(query, codec))
-        if self._runs[name].bit_count() == 1 and self._node.undo_changes():
+        result = self.limit(name, run)
+        self._runs[name] += 1
+        # The check is expensive, so do it often at first, and then ever more rarely.
+        if _is_power_of_two(self._runs[name]) and self._node.undo_changes():
             # Something else may have made that change.
-            result = self.limit(name, lambda: self._evaluate(query, codec))
+            result = self.limit(name, run)
             if self._node.undo_changes():
                 del self._runs[name]
                 raise QueryFailed(f"{name} modifies the State: copy a value before you change it")
@@ -228,12 +211,19 @@ def _encode_within_limit(result: object) -> bytes:
     raise BufferError
 
 
-class _TooSlow(BaseException):
-    """Interrupts a query, which must not catch it."""
+def _decode(ask: Ask, codec: Codec) -> Query[Any, Any]:
+    try:
+        return codec.decode_query(ask.method, ask.query)
+    except (KeyError, msgspec.DecodeError) as error:  # KeyError: from a `__post_init__`
+        raise UnknownQuery(
+            f"the member's program lacks the query {ask.method} with these arguments ({error})"
+        ) from error
 
-    is_armed = False
+
+def _check_size(name: str, arguments: bytes) -> None:
+    if len(arguments) > MAX_ARGUMENT_BYTES:
+        raise TooLarge(f"the arguments of {name} have more than {MAX_ARGUMENT_BYTES} bytes")
 
 
-def _interrupt(*_: object) -> None:
-    if _TooSlow.is_armed:
-        raise _TooSlow
+def _is_power_of_two(number: int) -> bool:
+    return number.bit_count() == 1
