@@ -57,6 +57,7 @@ WITH_INTROSPECTION = (
     "_state_machine.isolation",
     "_state_machine.parts",
     "_state_machine.plain",
+    "_state_machine.reach",
     "_state_machine.repair",
     "_state_machine.sharing",
     "_state_machine.unstorable",

@@ -1,7 +1,8 @@
 """Finds the calls that computed a global, such as ``TODAY = date.today()``.
 
-They ran before any check started, and importing the module again could have side effects, so this
-reads the source. It follows other globals and imports, but does not look inside functions.
+``reach`` finds the global, but its value does not reveal where it came from. The calls ran before
+any check started, and importing the module again could have side effects, so this reads the source.
+It follows other globals and imports, but does not look inside functions.
 """
 
 import ast
@@ -14,13 +15,17 @@ from importlib.util import resolve_name
 from operator import attrgetter
 from types import ModuleType
 
+from wraft.core._state_machine.reach import Author
+
 
 @lru_cache(maxsize=1024)
-def calls_behind(module: ModuleType | None, name: str) -> list[tuple[ModuleType, int, object]]:
+def calls_behind(
+    module: ModuleType | None, name: str, author: Author
+) -> list[tuple[ModuleType, int, object]]:
     """Return the module, line and function of each call that this global depends on."""
     calls, todo = [], [(module, name)]
     for owner, variable in todo:
-        if owner is None or owner.__name__.partition(".")[0] in {"wraft", *sys.stdlib_module_names}:
+        if owner is None or not author.wrote(owner.__name__):
             continue
         for node in _definitions(owner).get(variable, ()):
             used: list[tuple[ModuleType | None, str]] = []

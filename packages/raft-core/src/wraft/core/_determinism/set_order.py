@@ -18,6 +18,7 @@ from types import CodeType, FunctionType
 from typing import Any, Final
 
 from wraft.core._determinism.watch import Watch
+from wraft.core._state_machine.reach import is_code, walk
 
 _ITERATING: Final = frozenset(
     {"list", "tuple", "iter", "enumerate", "zip", "map", "filter", "min", "max", "sorted"}
@@ -89,25 +90,20 @@ def _functions(watch: Watch) -> Iterator[FunctionType]:
     """Yield the functions that have run and are reachable through modules and classes."""
     namespaces = {id(one): one for one in watch.ran.values()}.values()
     modules = {namespace.get("__name__") for namespace in namespaces}
-    todo: list[Any] = [*watch.kind.__mro__]
+
+    def may_have_run(value: object) -> bool:
+        if isinstance(value, type):
+            return value.__module__ in modules
+        if isinstance(value, FunctionType):
+            return value.__code__ in watch.ran or hasattr(value, "__wrapped__")
+        return is_code(value)
+
+    roots: list[object] = [*watch.kind.__mro__]
     for namespace in namespaces:
-        todo += namespace.values()
-    seen: set[int] = set()
-    while todo:
-        found = todo.pop()
-        if id(found) in seen:
-            continue
-        seen.add(id(found))
-        if isinstance(found, type):
-            todo += vars(found).values() if found.__module__ in modules else ()
-        elif isinstance(found, property):
-            todo.append(found.fget)
-        elif isinstance(found, staticmethod | classmethod):
-            todo.append(found.__func__)
-        elif callable(found):
-            if isinstance(found, FunctionType) and found.__code__ in watch.ran:
-                yield found
-            todo.append(getattr(found, "__dict__", {}).get("__wrapped__"))
+        roots += namespace.values()
+    for value, _ in walk(roots, may_have_run):
+        if isinstance(value, FunctionType) and value.__code__ in watch.ran:
+            yield value
 
 
 def _with_reordering(code: CodeType) -> CodeType | None:

@@ -10,13 +10,12 @@ import gc
 import random
 import sys
 from collections import deque
-from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import is_dataclass
 from datetime import tzinfo
 from functools import lru_cache
 from itertools import count
-from types import CodeType, FrameType, ModuleType
+from types import CodeType, FrameType
 from typing import Any, Final, Self
 
 from msgspec import Struct
@@ -24,6 +23,7 @@ from msgspec import Struct
 from wraft.core._determinism.constants import calls_behind
 from wraft.core._state_machine.commands import CommandMethod
 from wraft.core._state_machine.cycles import encode
+from wraft.core._state_machine.reach import Author, Variable, class_variables, global_variables
 
 _CLOCK: Final = "reads the clock, which differs between members. Use context.now"
 _RANDOM: Final = (
@@ -87,14 +87,14 @@ class Watch:
         """The state at the start of each inner command."""
         self.ran: dict[CodeType, dict[str, Any]] = {}
         """The user's code that has run, with its global variables."""
-        self._packages = {base.__module__.partition(".")[0] for base in kind.__mro__}
+        self._author = Author.of(kind)
         self._seen: set[CodeType] = set()
-        self._variables: dict[str, tuple[Mapping[str, Any], str, object]] = {}
-        """The namespace, name and initial value of each variable, by its description."""
+        self._variables: dict[str, tuple[Variable, object]] = {}
+        """Each variable with its initial value, by its description."""
 
     def __enter__(self) -> Self:
         self._note_class(self.kind)
-        self._check_constant(sys.modules.get(self.kind.__module__), self.kind.__qualname__)
+        self._check_constant(self.kind.__module__, self.kind.__qualname__)
         self._outside = sys._getframe(1)  # noqa: SLF001 - documented
         self._is_active = sys.getprofile() is None
         self._gc_was_enabled = gc.isenabled()
@@ -109,15 +109,17 @@ class Watch:
         if self._gc_was_enabled:
             gc.enable()
         del self._outside
-        for what, (namespace, name, before) in self._variables.items():
-            if self.error is None and _fingerprint(namespace.get(name)) != before:
+        for what, (variable, before) in self._variables.items():
+            if self.error is None and _fingerprint(variable.value) != before:
                 self.error = (
                     f"{what} has changed. Snapshots omit it, so members differ after a restart. "
                     "Make it a field of the State"
                 )
         # A profile function does not see calls to a class, so look for its name instead.
         places = [
-            what for what, one in self._variables.items() if "zoneinfo.ZoneInfo" in str(one[2])
+            what
+            for what, (_, before) in self._variables.items()
+            if "zoneinfo.ZoneInfo" in str(before)
         ]
         places += [
             f"{c.co_filename}:{c.co_firstlineno}" for c in self.ran if "ZoneInfo" in c.co_names
@@ -190,43 +192,42 @@ class Watch:
         return found
 
     def _is_own(self, frame: FrameType) -> bool:  # pragma: no cover
-        return self._is_own_file(_module_of(frame), frame.f_code.co_filename)
-
-    def _is_own_file(self, module: str, file: str) -> bool:  # pragma: no cover
-        package = module.partition(".")[0]
-        if package in sys.stdlib_module_names or module.startswith("wraft.core."):
-            return False
-        return package in self._packages or "-packages" not in file
+        return self._author.wrote(_module_of(frame))
 
     def _note_code(self, frame: FrameType) -> None:  # pragma: no cover
-        code, namespace = frame.f_code, frame.f_globals
-        self.ran[code] = namespace
+        code = frame.f_code
+        self.ran[code] = frame.f_globals
         for name, line in _globals_of(code):
-            value = namespace.get(name)
-            self._check_constant(sys.modules.get(_module_of(frame)), name)
-            for attribute in code.co_names if isinstance(value, ModuleType) else ():
-                self._check_constant(value, attribute)
-            if not isinstance(value, type):
-                what = f"{code.co_filename}:{line}: the global variable `{name}`"
-                self._variables.setdefault(what, (namespace, name, _fingerprint(value)))
-            elif value.__module__ == _module_of(frame):
-                self._note_class(value)
+            for variable in global_variables(code, frame.f_globals, [name]):
+                self._note_global(variable, f"{code.co_filename}:{line}")
 
-    def _check_constant(self, module: ModuleType | None, name: str) -> None:
-        for owner, line, function in calls_behind(module, name):
+    def _note_global(self, variable: Variable, place: str) -> None:  # pragma: no cover
+        module = variable.namespace.get("__name__", "")
+        if not self._author.wrote(module):
+            return
+        self._check_constant(module, variable.name)
+        if not isinstance(variable.value, type):
+            self._note(variable, f"{place}: the global variable `{variable.name}`")
+        elif variable.value.__module__ == module:
+            self._note_class(variable.value)
+
+    def _note_class(self, kind: type) -> None:
+        for base in kind.__mro__[:-1]:  # without `object`
+            for variable in class_variables(base):
+                self._note(variable, f"the class variable {base.__name__}.{variable.name}")
+
+    def _note(self, variable: Variable, description: str) -> None:
+        if description not in self._variables:
+            self._variables[description] = variable, _fingerprint(variable.value)
+
+    def _check_constant(self, module: str, name: str) -> None:
+        for owner, line, function in calls_behind(sys.modules.get(module), name, self._author):
             called = _name_of(function)
             is_random = getattr(function, "__self__", None) is _SHARED_RANDOM
             is_random |= called.startswith(("secrets.", "uuid.uuid1", "uuid.uuid4", "uuid.uuid7"))
             error = _RANDOM if is_random else _FORBIDDEN.get(called)
-            if error and not self.error and self._is_own_file(owner.__name__, str(owner.__file__)):
+            if error and not self.error:
                 self.error = f"{owner.__file__}:{line} runs on import and {error}"
-
-    def _note_class(self, kind: type) -> None:
-        for base in kind.__mro__:
-            for name, value in vars(base).items():
-                if not name.startswith("__") and not name.endswith("_"):
-                    what = f"the class variable {base.__name__}.{name}"
-                    self._variables.setdefault(what, (vars(base), name, _fingerprint(value)))
 
 
 def _module_of(frame: FrameType) -> str:  # pragma: no cover

@@ -17,12 +17,18 @@ from msgspec import DecodeError, ValidationError, inspect, msgpack
 
 from wraft.core._determinism import check_migrate
 from wraft.core._releasing import ReleaseError, Say
-from wraft.core._state_machine.annotations import HasFields, is_array
+from wraft.core._state_machine.annotations import HasFields, is_array, types_in
 from wraft.core._state_machine.commands import commands_of, queries_of
-from wraft.core._state_machine.equality import difference
+from wraft.core._state_machine.equality import difference, state_difference
 from wraft.core._state_machine.introspection import types_of_apply
 from wraft.core._state_machine.releases import app_name_of_class
-from wraft.core._state_machine.stored import CommandDecoder, SchemaMismatch, StateDecoder
+from wraft.core._state_machine.stored import (
+    CommandDecoder,
+    SchemaMismatch,
+    StateDecoder,
+    as_key,
+    decode_builtins,
+)
 from wraft.core.interfaces import SnapshotState
 
 _MIGRATE: Final = """. For example:
@@ -88,8 +94,8 @@ def check_migration(releases: Sequence[Loaded], release: Loaded, say: Say) -> No
             _compare_routes(old, previous, release, say)
     for data, _ in _states(new):  # as the next release will
         with suppress(SchemaMismatch):
-            migrated = StateDecoder(kind, number + 1).fit(msgpack.decode(data), number)
-            if migrated == msgpack.decode(data):
+            migrated = StateDecoder(kind, number + 1).fit(decode_builtins(data), number)
+            if migrated == decode_builtins(data):
                 continue
         raise ReleaseError(
             f"{kind.__name__}.migrate would convert data again that is already up to date. Put "
@@ -130,7 +136,7 @@ def _compare_routes(old: Loaded, previous: Loaded, new: Loaded, say: Say) -> Non
             )
         except DecodeError:
             continue  # Made-up values, or the bug that the new release corrects.
-        if not (found := difference(direct, stepwise, type(new.state).__name__)):
+        if not (found := state_difference(direct, stepwise)):
             continue
         problem = (
             f"with made-up data of release {old.number}, {found} if it has passed through "
@@ -161,24 +167,16 @@ def _compare_types(old: Any, new: Any) -> None:
 
 def _fields(root: inspect.Type) -> Iterator[tuple[str, HasFields, int, inspect.Field]]:
     """Yield each field at any depth: "Class.field", its class, its position, and itself."""
-    todo: list[Any] = [root]
-    seen: set[int] = set()
-    while todo:
-        part = todo.pop()
-        if isinstance(part, tuple):
-            todo += part
-        elif isinstance(part, inspect.Type | inspect.Field) and id(part) not in seen:
-            seen.add(id(part))
-            todo += msgspec.structs.astuple(part)
-            if isinstance(part, HasFields):
-                for place, field in enumerate(part.fields):
-                    yield f"{part.cls.__name__}.{field.name}", part, place, field
+    for owner in types_in(root):
+        if isinstance(owner, HasFields):
+            for place, field in enumerate(owner.fields):
+                yield f"{owner.cls.__name__}.{field.name}", owner, place, field
 
 
 def _check_determinism(kind: type, old: Any, number: int) -> None:
     """Run `migrate` on examples of the State of release `number`."""
     for data, _ in _states(old):
-        if error := check_migrate(kind, msgpack.decode(data), number):
+        if error := check_migrate(kind, decode_builtins(data), number):
             raise ReleaseError(  # The advice after the first sentence is meant for commands.
                 f"{kind.__name__}.migrate is not deterministic: {error.partition('. ')[0]}. "
                 "Compute new values only from `data` and constants, and sort any sets"
@@ -191,7 +189,7 @@ def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> Non
             if is_valid:
                 decoder.decode(data, number)
             else:
-                decoder.fit(msgpack.decode(data), number)
+                decoder.fit(decode_builtins(data), number)
         except DecodeError as error:
             cause = error.__cause__
             is_from_migrate = cause is not None and not isinstance(cause, ValidationError)
@@ -202,8 +200,8 @@ def _check_states(old: Any, number: int, decoder: StateDecoder, say: Say) -> Non
             message += ".\n" if is_from_migrate else _MIGRATE.format(number + 1)
             if place and cause:
                 message += (
-                    f"\nThis data was made up: {msgpack.decode(data)}\nIf real data never has such "
-                    "values, let `migrate` raise ValueError for them."
+                    f"\nThis data was made up: {decode_builtins(data)}\nIf real data never has "
+                    "such values, let `migrate` raise ValueError for them."
                 )
             raise ReleaseError(message) from error
 
@@ -270,7 +268,7 @@ def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
             optional = {field.encode_name for field in part.fields if not field.required}
         for example in _examples(part):
             data, is_valid = _encode(example, kind)
-            command = msgpack.decode(data)
+            command = decode_builtins(data)
             if optional and isinstance(command, dict):
                 yield example | command, is_valid  # A made-up value may equal the default.
                 command = {name: one for name, one in command.items() if name not in optional}
@@ -279,15 +277,15 @@ def _commands(kind: Any) -> Iterator[tuple[Any, bool]]:
 
 def _converted(state: Any, data: bytes, number: int, say: Say) -> Any:
     """Return what ``migrate_command`` makes of a command, or None if there is nothing to check."""
-    given = f"{msgpack.decode(data)} of release {number}"
+    given = f"{decode_builtins(data)} of release {number}"
     try:
-        first, second = (state.migrate_command(msgpack.decode(data), number) for _ in range(2))
+        first, second = (state.migrate_command(decode_builtins(data), number) for _ in range(2))
     except ValueError as error:
         say(f"warning: test `migrate_command` yourself: it rejects made-up values ({error})")
         return None
     except Exception as error:
         raise ReleaseError(f"`migrate_command` has raised {error!r} for {given}") from error
-    if first != second:
+    if difference(first, second, "command"):
         raise ReleaseError(f"`migrate_command` is not deterministic for {given}")
     if first is None:
         say(f"warning: `migrate_command` drops commands such as {given}")
@@ -359,10 +357,14 @@ def _examples(kind: inspect.Type, above: tuple[type, ...] = ()) -> list[Any]:
             return _rows([_examples(part, above) for part in kind.item_types])
         case inspect.DictType():
             rows = _rows([_examples(kind.key_type, above), _examples(kind.value_type, above)])
-            return [{str(key): value} for key, value in rows] or [{}]
+            return [{_example_key(key): value} for key, value in rows] or [{}]
     if isinstance(kind, HasFields):
         return [] if kind.cls in above else _objects(kind, (*above, kind.cls))
     return _scalars(kind)
+
+
+def _example_key(example: Any) -> Any:
+    return as_key(example) if isinstance(example, dict | list) else str(example)
 
 
 def _objects(kind: HasFields, above: tuple[type, ...]) -> list[Any]:

@@ -3,7 +3,9 @@
 Starting at the State's class, it keeps each top-level statement that defines or modifies a name
 that the kept statements use. A *path* is a dotted name, such as ``shop.rules.LIMIT``.
 
-Clusters store fingerprints, so a change to what is kept or hashed is a change of format.
+Clusters store fingerprints, so a change to what is kept or hashed is a change of format. That is
+also why this reads the source instead of following live objects, as ``reach`` does: a fingerprint
+must not depend on the version of Python or on what has run, and a release needs the text itself.
 """
 
 import ast

@@ -18,11 +18,13 @@ from wraft.core._state_machine.codec import Codec
 from wraft.core._state_machine.cycles import encode
 from wraft.core._state_machine.isolation import isolated
 from wraft.core._state_machine.releases import releases_of
-from wraft.core._wire.decoding import MsgpackDecoder
+from wraft.core._state_machine.stored import decode_builtins
+from wraft.core._wire.decoding import MsgpackDecoder, is_too_deep
 from wraft.core.errors import StateFailed
 
 _log = logging.getLogger("wraft.core")
-_decode_builtins: Final = MsgpackDecoder(Any).decode
+_decode_any: Final = MsgpackDecoder(Any).decode
+_MAX_DEPTH_WITH_STRUCT_KEYS: Final = 32
 
 DROPPED: Final = b""
 """Replaces a command that cannot be converted. No release can decode it."""
@@ -50,7 +52,7 @@ class Converter:
         if self._hook is None or version in (0, self.version):
             return data
         try:
-            command = self._hook(_decode_builtins(data), version)
+            command = self._hook(_decode_for_hook(data), version)
             return DROPPED if command is None else encode(command)
         except (MemoryError, RecursionError, SystemExit) as error:
             raise StateFailed(f"migrate_command has raised {error!r}") from error
@@ -69,7 +71,7 @@ class Converter:
     def _fit(self, version: int, commands: Collection[bytes]) -> bool:
         hook = self._hook
         if hook is not None and any(
-            hook(_decode_builtins(data), version) != _decode_builtins(data) for data in commands
+            hook(_decode_for_hook(data), version) != _decode_for_hook(data) for data in commands
         ):
             return False
         if codec := self._codec_of(version):  # Otherwise the cluster refuses what it cannot decode.
@@ -80,3 +82,10 @@ class Converter:
         releases = releases_of(self._kind)
         found = [release for release in releases.all if release.number == version]
         return Codec(releases.load(found[-1])) if found else None
+
+
+def _decode_for_hook(data: bytes) -> Any:
+    # Structs as keys need recursion, and the free stack must not decide what a command does.
+    if is_too_deep(data, _MAX_DEPTH_WITH_STRUCT_KEYS):
+        return _decode_any(data)
+    return decode_builtins(data)

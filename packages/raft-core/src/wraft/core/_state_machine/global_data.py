@@ -1,31 +1,26 @@
 """Finds the mutable data that a State's code can reach outside the State, and remembers it."""
 
-import gc
 import sys
 from collections import deque
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable
 from functools import cache, partial
-from inspect import getattr_static
 from itertools import compress
 from operator import gt
 from types import (
-    CodeType,
     FunctionType,
     MappingProxyType,
     MethodType,
-    ModuleType,
-    NoneType,
 )
 from typing import Any, Final
 
 from wraft.core._pace import Pace
 from wraft.core._state_machine.annotations import types_in
 from wraft.core._state_machine.parts import field_names, field_setter, has_fields, is_hashable
+from wraft.core._state_machine.reach import Author, held_by, is_code, walk
 
 SMALL: Final = 500
 """Counting the references to this many objects takes about as long as applying a command."""
 
-_ATOMIC: Final = frozenset({str, int, float, bool, bytes, NoneType})
 _HOLDERS: Final = (tuple, frozenset, partial, MethodType, MappingProxyType)
 _CACHE: Final = type(cache(len))
 
@@ -39,7 +34,7 @@ class GlobalData:
 
     def __init__(self, kind: type, commands: Any, states: Collection[int], pace: Pace) -> None:
         self._pace = pace
-        self._packages = frozenset(base.__module__.partition(".")[0] for base in kind.__mro__)
+        self._author = Author.of(kind)
         self._states = states
         self._misses: dict[Any, int] = {}
         """For each function with ``functools.cache``, its misses when it was last searched."""
@@ -77,7 +72,7 @@ class GlobalData:
                 continue
             self._misses[function] = info.misses
             earlier = {id(one): self._contents.pop(id(one)) for one in old}
-            small, large = self._find([one for one in _parts_of(function) if not callable(one)])
+            small, large = self._find([one for one in held_by(function) if not callable(one)])
             self._cached[function] = found = small + large
             for one in found:
                 if id(one) not in earlier:
@@ -107,7 +102,7 @@ class GlobalData:
                 todo += value
             elif value in self and id(value) not in found:
                 found[id(value)] = value
-                todo += _parts_of(self._contents[id(value)])
+                todo += held_by(self._contents[id(value)])
         return list(found.values())
 
     def restore(self, value: Any) -> None:
@@ -116,51 +111,38 @@ class GlobalData:
         if has_fields(type(value)):
             for name, part in contents.items():
                 field_setter(type(value))(value, name, part)
+        elif isinstance(value, dict | set):
+            value.clear()
+            value.update(contents)
         else:
             value.clear()
-            (value.update if isinstance(value, dict | set) else value.extend)(contents)
+            value.extend(contents)
 
     def _find(self, roots: list[Any]) -> tuple[list[object], list[object]]:
         """Return the unknown mutable objects: first the few outside large tables, then the rest."""
-        seen: dict[int, object] = dict.fromkeys(self._states)
         small: list[object] = []
         large: list[object] = []
-        todo = deque([(roots, 1)])  # Each with an estimate of how many similar objects there are.
-        while todo:
-            values, similar = todo.popleft()
-            for value in values:
-                if id(value) in seen or id(value) in self._contents:
-                    continue
-                seen[id(value)] = value
-                self._pace.add()
-                is_usual = type(value) in (dict, list, set)
-                if not is_usual and (used := self._used_by(value)) is not None:
-                    todo.appendleft((used, 1))
-                    continue
-                if is_usual or not is_hashable(value) or _has_mutable_fields(value):
-                    (small if similar <= SMALL and len(small) < SMALL else large).append(value)
-                elif not (isinstance(value, _HOLDERS) or self._is_authors(type(value))):
-                    continue
-                if parts := _parts_of(value):
-                    todo.append((parts, similar * len(parts)))
+        for value, similar in walk(roots, self._enters):
+            if type(value) is _CACHE and self._author.wrote(value.__module__):
+                self._misses.setdefault(value, 0)
+            if not _is_mutable_data(value):
+                continue
+            if similar <= SMALL and len(small) < SMALL:
+                small.append(value)
+            else:
+                large.append(value)
         return small, large
 
-    def _used_by(self, value: Any) -> list[object] | None:
-        """Return what a piece of code uses, or None if the value is data."""
+    def _enters(self, value: object) -> bool:
+        """Whether this is unknown mutable data, or may lead to some."""
+        self._pace.add()
+        if id(value) in self._states or id(value) in self._contents:
+            return False
+        if isinstance(value, _HOLDERS) or _is_mutable_data(value):
+            return True
         if isinstance(value, type | FunctionType):
-            return list(_named_by(value)) if self._is_authors(value) else []
-        if isinstance(value, property):
-            return [value.fget]
-        if isinstance(value, staticmethod | classmethod):
-            return [value.__func__]
-        if callable(value) and (wrapped := getattr_static(value, "__wrapped__", None)):
-            if type(value) is _CACHE and self._is_authors(value):
-                self._misses.setdefault(value, 0)
-            return [wrapped]  # such as a command
-        return None
-
-    def _is_authors(self, code: object) -> bool:
-        return _is_authors(str(code.__module__), self._packages)
+            return self._author.wrote(value.__module__)
+        return is_code(value) or self._author.wrote(type(value).__module__)
 
 
 class References:
@@ -185,9 +167,14 @@ class References:
         return list(compress(self._objects, map(ids.__contains__, map(id, self._objects))))
 
 
-def _has_mutable_fields(value: object) -> bool:
-    """Whether it is hashable only because its class has ``eq=False``."""
-    return has_fields(type(value)) and type(value).__eq__ is object.__eq__
+def _is_mutable_data(value: object) -> bool:
+    kind = type(value)
+    if kind in (dict, list, set):
+        return True
+    if is_code(value):
+        return False
+    is_hashed_by_identity = has_fields(kind) and kind.__eq__ is object.__eq__  # `eq=False`
+    return is_hashed_by_identity or not is_hashable(value)
 
 
 def _contents_of(value: Any) -> Any:
@@ -200,46 +187,3 @@ def _contents_of(value: Any) -> Any:
     if has_fields(type(value)):
         return {name: getattr(value, name, None) for name in field_names(type(value))}
     return None
-
-
-def _parts_of(value: object) -> list[Any]:
-    return [part for part in gc.get_referents(value) if type(part) not in _ATOMIC]
-
-
-@cache
-def _is_authors(module: str, packages: frozenset[str]) -> bool:
-    package = module.partition(".")[0]
-    if package in {"wraft", "msgspec"} or package in sys.stdlib_module_names:
-        return False
-    file = getattr(sys.modules.get(module), "__file__", "")
-    return package in packages or "-packages" not in str(file)
-
-
-def _named_by(code: type | FunctionType) -> Iterator[object]:
-    if isinstance(code, type):
-        yield from code.__bases__
-        for name, value in vars(code).items():
-            if not name.endswith("_") or isinstance(value, FunctionType):
-                yield value
-        return
-    yield from (*(code.__defaults__ or ()), *(code.__kwdefaults__ or {}).values())
-    for cell in code.__closure__ or ():
-        yield from gc.get_referents(cell)
-    names, namespaces = sorted(set(_names_in(code.__code__))), [code.__globals__]
-    for namespace in namespaces:  # It grows, to follow `package.module.DEFAULTS`.
-        for value in map(namespace.get, names):
-            if not isinstance(value, ModuleType):
-                yield value
-            elif value.__name__ not in {*sys.stdlib_module_names, *map(_name_of, namespaces)}:
-                namespaces.append(vars(value))
-
-
-def _name_of(namespace: dict[str, Any]) -> object:
-    return namespace.get("__name__")
-
-
-def _names_in(code: CodeType) -> Iterator[str]:
-    yield from code.co_names
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _names_in(inner)

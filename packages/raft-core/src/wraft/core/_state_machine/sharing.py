@@ -42,6 +42,7 @@ from wraft.core._state_machine.parts import (
     is_hashable,
     of_class,
 )
+from wraft.core._state_machine.reach import class_variables
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
@@ -249,15 +250,16 @@ def _class_data(kind: type) -> list[tuple[str, str]]:
     kinds = {kind, *(node.cls for node in types_in(kind) if isinstance(node, records))}
     bases = {base for one in kinds for base in (get_origin(one) or one).__mro__}
     return sorted(
-        (base.__name__, name)
+        (base.__name__, variable.name)
         for base in bases
-        for name, value in vars(base).items()
-        if isinstance(value, list | dict | set | deque) and not _is_constant(base, name)
+        for variable in class_variables(base)
+        if isinstance(variable.value, list | dict | set | deque)
+        and not _is_constant(base, variable.name)
     )
 
 
 def _is_constant(owner: type, name: str) -> bool:
-    if name.isupper() or name.endswith("_"):
+    if name.isupper():
         return True
     with suppress(NameError):
         annotation = str([get_annotations(base).get(name) for base in owner.__mro__])

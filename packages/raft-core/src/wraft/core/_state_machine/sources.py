@@ -1,7 +1,8 @@
 """Finds the source files of a State's author, and remembers them as they were imported.
 
 The author's modules are those of the State's package, and whatever lies next to that package or
-single module or elsewhere on ``sys.path``, unless an installer put it there.
+single module or elsewhere on ``sys.path``, unless an installer put it there. Unlike
+``reach.Author``, this covers modules that were never imported, and fingerprints depend on it.
 """
 
 import sys

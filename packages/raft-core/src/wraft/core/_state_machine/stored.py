@@ -8,7 +8,7 @@ Data that re-encodes to the same bytes has no such fields. This is the usual cas
 comparison with the type.
 """
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from itertools import repeat
@@ -26,14 +26,20 @@ from wraft.core._state_machine.annotations import (
     types_in,
 )
 from wraft.core._state_machine.isolation import isolated
-from wraft.core._state_machine.parts import field_setter, has_fields, is_hashable
+from wraft.core._state_machine.parts import field_setter, has_fields
 from wraft.core._state_machine.values import is_flat
-from wraft.core._wire.decoding import DECODE_ERRORS, MAX_NESTING, MsgpackDecoder, type_info
+from wraft.core._wire.decoding import (
+    DECODE_ERRORS,
+    MAX_NESTING,
+    MsgpackDecoder,
+    require_shallow,
+    type_info,
+)
 
 T = TypeVar("T")
 
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode_builtins: Final = MsgpackDecoder(Any).decode
+_decode_tag: Final = MsgpackDecoder(Any).decode
 
 # These get only parts of a command whose depth ``decode_all`` has already checked.
 _decode_fields: Final = msgspec.msgpack.Decoder(dict[str, Raw] | list[Raw]).decode  # noqa: TID251 - checked
@@ -95,49 +101,65 @@ class CommandDecoder(MsgpackDecoder[T], Generic[T]):
             )
 
 
-class _LargeDecoder(MsgpackDecoder[Any]):
-    def decode_paced(self, data: bytes, pace: Pace, *, is_shallow: bool = False) -> Any:
-        """Like ``decode``, but report progress. ``is_shallow`` says that the depth was checked."""
-        pace.add_bytes(data)
-        if len(data) > MAX_NESTING and not is_shallow:
-            self._require_shallow(data, pace)
-            pace.add_bytes(data)
-        try:
-            return self._decode(data)
-        except DecodeError:
-            raise
-        except DECODE_ERRORS as error:
-            raise DecodeError(str(error)) from error
-        finally:
-            pace.add_bytes(data)
+class StoredKey(dict[Any, Any]):
+    """The fields of a frozen Struct or dataclass that is a dict key, as ``migrate`` gets them.
+
+    ``migrate`` may edit them in place, so the dict that holds the key is only iterated afterwards.
+    """
+
+    __slots__ = ()
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(frozenset((name, as_key(value)) for name, value in self.items()))
 
 
-_decode_large: Final = _LargeDecoder(Any).decode_paced
+def as_key(stored: Any) -> Any:
+    """Return a hashable value with the same encoding."""
+    if type(stored) is dict:
+        return StoredKey(stored)
+    if type(stored) in (list, tuple):
+        return tuple([as_key(item) for item in stored])
+    return stored
 
 
-class _Key:
-    """A stored dict key that may be unhashable, since a frozen Struct is stored as a dict."""
+class _AnyKey:
+    """Makes msgspec accept a key that it would decode as a dict, and so could not hash."""
 
     def __init__(self, stored: Any) -> None:
         self.stored = stored
 
 
-_decode_level: Final = msgspec.msgpack.Decoder(  # noqa: TID251 - see `_builtins_of`
-    dict[_Key, Raw] | list[Raw], dec_hook=lambda _, stored: _Key(stored)
+# These get only data whose depth was checked.
+_decode_any: Final = msgspec.msgpack.Decoder().decode  # noqa: TID251 - checked
+_decode_level: Final = msgspec.msgpack.Decoder(  # noqa: TID251 - checked
+    dict[_AnyKey, Raw] | list[Raw], dec_hook=lambda _, stored: _AnyKey(stored)
 ).decode
 
 
+def decode_builtins(data: bytes, pace: Pace | None = None) -> Any:
+    """Decode data without its type, for ``migrate`` or ``migrate_command``.
+
+    :raises msgspec.DecodeError: it is damaged, or nested too deeply
+    """
+    require_shallow(data, pace=pace)
+    try:
+        return _builtins_of(data, pace or Pace())
+    except (TypeError, *DECODE_ERRORS) as error:
+        raise DecodeError(str(error)) from error
+
+
 def _builtins_of(data: bytes | Raw, pace: Pace) -> Any:
-    """Decode valid data whose depth was checked. Each unhashable key becomes a ``_Key``."""
-    with suppress(DecodeError):
-        return _decode_large(bytes(data), pace, is_shallow=True)
-    level = _decode_level(data)
+    """Like ``decode_builtins``, for data whose depth was checked."""
+    pace.add()
+    try:
+        return _decode_any(data)
+    except DecodeError:  # A key is not hashable. Damaged data fails again.
+        level = _decode_level(data)
+    finally:
+        pace.add_bytes(memoryview(data))
     if isinstance(level, list):
         return [_builtins_of(item, pace) for item in level]
-    return {
-        key.stored if is_hashable(key.stored) else key: _builtins_of(item, pace)
-        for key, item in level.items()
-    }
+    return {as_key(key.stored): _builtins_of(item, pace) for key, item in level.items()}
 
 
 @cache
@@ -157,9 +179,7 @@ class StateDecoder:
         self._version = version
         self._type = type_info(kind)
         self._has_floats = inspect.FloatType in map(type, types_in(kind))
-        self._decode: Callable[[bytes, Pace], Any] = isolated(
-            kind, _LargeDecoder(kind).decode_paced
-        )
+        self._decode_typed = isolated(kind, MsgpackDecoder(kind).decode)
         migrate = getattr(kind, "migrate", None)
         self._migrate = None if migrate is None else isolated(kind, migrate)
 
@@ -177,16 +197,24 @@ class StateDecoder:
                 pass  # Reported below, with advice.
             else:
                 if _encode(state) != data:
+                    pace.add_bytes(data)
                     stored = _builtins_of(data, pace)
                     if not self._has_floats or _encode(_restore_ints(state, stored, pace)) != data:
                         self.fit(stored, written_by, pace)
                 return state
-        fitted = self.fit(_decode_large(data, pace), written_by, pace)
+        fitted = self.fit(decode_builtins(data, pace), written_by, pace)
         try:
             state = self._decode(_encode(fitted), pace)
         except ValidationError as error:
             raise self.mismatch(str(error), written_by) from error
         return _restore_ints(state, fitted, pace) if self._has_floats else state
+
+    def _decode(self, data: bytes, pace: Pace) -> Any:
+        pace.add_bytes(data)
+        try:
+            return self._decode_typed(data, pace)
+        finally:
+            pace.add_bytes(data)
 
     def fit(self, stored: Any, written_by: int, pace: Pace | None = None) -> Any:
         """Migrate a state that is given as builtins, and check its fields, but not their values.
@@ -245,9 +273,10 @@ def _restore_ints(value: Any, stored: Any, pace: Pace) -> Any:
         return value
     if kind is dict and isinstance(stored, dict):
         # Decoding may convert keys, or reorder those of a TypedDict, but never both.
-        keys = value if value.keys() == stored.keys() else stored
-        for key, stored_key in zip(value, keys, strict=False):
-            value[key] = _restore_ints(value[key], stored[stored_key], pace)
+        if value.keys() == stored.keys():
+            stored = {key: stored[key] for key in value}
+        for key, item in zip(value, stored.values(), strict=False):
+            value[key] = _restore_ints(value[key], item, pace)
     elif isinstance(value, list | tuple):
         items = [*map(_restore_ints, value, stored, repeat(pace)), *value[len(stored) :]]
         return getattr(kind, "_make", kind)(items)  # A NamedTuple has `_make`.
@@ -262,15 +291,14 @@ def _restore_ints(value: Any, stored: Any, pace: Pace) -> Any:
 
 
 def _encode_alike(value: object, stored: object, pace: Pace) -> bool:
-    pace.add_bytes(data := _encode(value))
-    with suppress(TypeError):  # It has a `_Key`.
-        return data == _encode(stored)
-    return False
+    data = _encode(value)
+    pace.add_bytes(data)
+    return data == _encode(stored)
 
 
 def has_same_fields(data: bytes, kind: Any) -> bool:
     """Whether decoding this value as ``kind`` would neither drop a field nor invent one."""
-    return not any(_differences(_decode_builtins(data), type_info(kind)))
+    return not any(_differences(decode_builtins(data), type_info(kind)))
 
 
 class _Difference(NamedTuple):
@@ -344,11 +372,15 @@ def fields_by_name(
     if isinstance(stored, dict):
         values = dict(stored)
     else:
-        names = [tag_field] * (tag is not None) + [field.encode_name for field in kind.fields]
+        names = [] if tag is None else [tag_field]
+        names += [field.encode_name for field in kind.fields]
         names += [f"number {place + 1}" for place in range(len(kind.fields), len(stored))]
         values = dict(zip(names, stored, strict=False))
-    if isinstance(found := values.pop(tag_field, tag) if tag is not None else None, Raw):
-        found = _decode_builtins(bytes(found))
+    if tag is None:
+        return values
+    found = values.pop(tag_field, tag)
+    if isinstance(found, Raw):
+        found = _decode_tag(bytes(found))
     return values if found == tag else None
 
 
@@ -360,8 +392,10 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
         return [(stored, one) for one in kind.types]
     if isinstance(stored, dict):
         if isinstance(kind, inspect.DictType):
-            keys = (key.stored if isinstance(key, _Key) else key for key in stored)
-            return [*_each(keys, kind.key_type), *_each(stored.values(), kind.value_type)]
+            keys = _each(stored, kind.key_type)
+            if keys:
+                _require_distinct(stored)
+            return [*keys, *_each(stored.values(), kind.value_type)]
     elif isinstance(kind, inspect.CollectionType):
         return _each(stored, kind.item_type)
     elif isinstance(kind, inspect.TupleType):
@@ -369,7 +403,16 @@ def _parts(stored: Any, kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]
     return ()
 
 
-def _each(items: Iterable[Any], kind: inspect.Type) -> Iterable[tuple[Any, inspect.Type]]:
+def _require_distinct(keys: Collection[Any]) -> None:
+    """Reject keys that ``migrate`` has edited to be equal, since decoding would keep only one."""
+    if len(set(iter(keys))) < len(keys):  # Without `iter`, the set would reuse their old hashes.
+        raise SchemaMismatch(
+            "`migrate` has made two keys of a dict equal, so one entry would be lost: merge or "
+            "remove them there. The stored data is unchanged"
+        )
+
+
+def _each(items: Iterable[Any], kind: inspect.Type) -> list[tuple[Any, inspect.Type]]:
     if isinstance(kind, inspect.StrType | inspect.IntType | inspect.BytesType):
-        return ()
+        return []
     return [(item, kind) for item in items]

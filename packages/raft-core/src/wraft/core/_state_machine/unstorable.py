@@ -19,8 +19,8 @@ from msgspec import UNSET, inspect
 from wraft.core._state_machine.annotations import HasFields, is_array, members_of
 from wraft.core._state_machine.cycles import encode, require_acyclic
 from wraft.core._state_machine.equality import difference
-from wraft.core._state_machine.parts import field_names, has_fields
-from wraft.core._state_machine.stored import fields_by_name
+from wraft.core._state_machine.parts import field_names
+from wraft.core._state_machine.stored import StoredKey, as_key, fields_by_name
 from wraft.core._state_machine.values import ValueChanged
 from wraft.core._wire.decoding import MsgpackDecoder
 
@@ -89,9 +89,9 @@ def to_stored(value: Any, kind: inspect.Type) -> Any:
         if isinstance(one, HasFields) and type(value) is _class_of(one):
             return _fields_to_stored(value, one)
         if isinstance(one, inspect.DictType) and type(value) is dict:
-            keys = [key if _is_nested(key) else to_stored(key, one.key_type) for key in value]
+            keys = [as_key(to_stored(key, one.key_type)) for key in value]
             items = [to_stored(item, one.value_type) for item in value.values()]
-            return dict(zip(keys, items, strict=True))
+            return _with_keys(value, keys, items)
         if type(value) in _COLLECTIONS.values() and (kinds := _item_types(value, one)) is not None:
             return [to_stored(item, each) for item, each in zip(value, kinds, strict=False)]
         if type(value) is _scalar_of(one):
@@ -118,8 +118,9 @@ def from_stored(stored: Any, kind: inspect.Type) -> Any:
         if isinstance(one, HasFields) and (values := _stored_fields(stored, one)) is not None:
             return _fields_from_stored(values, one)
         if isinstance(one, inspect.DictType) and type(stored) is dict:
-            keys, items = one.key_type, one.value_type
-            return {from_stored(k, keys): from_stored(v, items) for k, v in stored.items()}
+            keys = [from_stored(key, one.key_type) for key in stored]
+            items = [from_stored(item, one.value_type) for item in stored.values()]
+            return _with_keys(stored, keys, items)
         if (
             type(stored) in _COLLECTIONS.values()
             and (kinds := _item_types(stored, one)) is not None
@@ -138,7 +139,7 @@ def from_stored(stored: Any, kind: inspect.Type) -> Any:
 
 
 def _stored_fields(stored: Any, kind: HasFields) -> dict[str, Any] | None:
-    if type(stored) in (dict, list, tuple):
+    if type(stored) in (dict, StoredKey, list, tuple):
         return fields_by_name(stored, kind)
     if type(stored).__name__ != _class_of(kind).__name__:
         return None
@@ -150,7 +151,9 @@ def _fields_from_stored(stored: dict[str, Any], kind: HasFields) -> Any:
     present = [field for field in kind.fields if field.encode_name in stored]
     values = {field.name: from_stored(stored[field.encode_name], field.type) for field in present}
     made = _class_of(kind)(**values)
-    for name, value in values.items() if hasattr(made, "__post_init__") else ():
+    if not hasattr(made, "__post_init__"):
+        return made
+    for name, value in values.items():
         if difference(value, getattr(made, name), ""):
             owner = type(made).__name__
             raise ValueChanged(
@@ -167,8 +170,12 @@ def _scalar_of(kind: inspect.Type) -> Any:
     return kind.cls if isinstance(kind, inspect.EnumType) else _SCALARS.get(type(kind))
 
 
-def _is_nested(key: object) -> bool:
-    return isinstance(key, tuple | frozenset) or has_fields(type(key))
+def _with_keys(original: dict[Any, Any], keys: list[Any], items: list[Any]) -> dict[Any, Any]:
+    """Use the converted keys, unless two have become equal, as a date and its text do."""
+    converted = dict(zip(keys, items, strict=True))
+    if len(converted) == len(original):
+        return converted
+    return dict(zip(original, items, strict=True))
 
 
 def _item_types(items: Collection[Any], kind: inspect.Type) -> Iterable[inspect.Type] | None:

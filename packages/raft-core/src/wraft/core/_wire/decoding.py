@@ -69,13 +69,14 @@ class MsgpackDecoder(Generic[T]):
     @overload
     def __init__(self: "MsgpackDecoder[Any]", kind: Any, *, max_values: float = inf) -> None: ...
     def __init__(self, kind: Any, *, max_values: float = inf) -> None:
-        self._kind, self._max_values = kind, max_values
+        self._kind = kind
+        self._max_values = max_values
         self._decode: Callable[[bytes | memoryview], T] = _unchecked(kind)
 
-    def decode(self, data: bytes | memoryview) -> T:
+    def decode(self, data: bytes | memoryview, _pace: Pace | None = None) -> T:
         """:raises msgspec.DecodeError: the data does not match the type, or is nested too deeply"""
         if len(data) > MAX_NESTING:
-            self._require_shallow(data)
+            self._require_shallow(data, _pace)
         try:
             return self._decode(data)
         except DecodeError:
@@ -90,6 +91,8 @@ class MsgpackDecoder(Generic[T]):
             except (DecodeError, *DECODE_ERRORS):
                 pass
             else:
+                if pace:
+                    pace.add_bytes(data)
                 return
         require_shallow(bytes(data), self._max_values, pace)
 
@@ -113,7 +116,8 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
 
     :raises TypeError: msgspec may skip a part of this type, or read any depth
     """
-    origin, arguments = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    arguments = get_args(kind)
     if kind in _FLAT or kind in _PARSED or origin is Literal or isinstance(kind, EnumType):
         return kind
     if origin is Annotated:
@@ -128,7 +132,8 @@ def _exact(kind: Any, above: tuple[type, ...]) -> Any:
         if sum(_is_struct(part) and not part.__struct_config__.array_like for part in parts) < 2:
             return Union[parts]  # noqa: UP007 - of a tuple
     elif _is_struct(kind) and kind not in above:
-        config, fields = kind.__struct_config__, msgspec.structs.fields(kind)
+        config = kind.__struct_config__
+        fields = msgspec.structs.fields(kind)
         return msgspec.defstruct(
             kind.__name__,
             [(field.name, _exact(field.type, (*above, kind)), None) for field in fields],

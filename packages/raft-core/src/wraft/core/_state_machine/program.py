@@ -1,0 +1,313 @@
+"""One release's code with its data, which it keeps in up to three copies of the State.
+
+- ``Program.state`` is the authority: results, snapshots and digests come from it.
+- The *spare* repeats each successful command, so that a failed one can be undone (``rollback``).
+- The *mirror* repeats them too, and is the only copy that the user's code may hold (``mirror``).
+"""
+
+from collections.abc import Callable, Collection
+from contextlib import suppress
+from copy import deepcopy
+from functools import partial
+from typing import Any, Final
+
+import msgspec
+
+from wraft.core._context import Context
+from wraft.core._state_machine.codec import Codec
+from wraft.core._state_machine.conversion import Converter
+from wraft.core._state_machine.copying import copy_into, copy_of
+from wraft.core._state_machine.equality import compare_alike
+from wraft.core._state_machine.failures import (
+    MAX_ERROR_CHARACTERS,
+    clear_locals,
+)
+from wraft.core._state_machine.introspection import (
+    serializer_of,
+    wants_rollback,
+)
+from wraft.core._state_machine.mirror import Mirror
+from wraft.core._state_machine.releases import stored_version
+from wraft.core._state_machine.rollback import RedoLog, SpareCopy
+from wraft.core._state_machine.sessions import (
+    MAX_RESULT_BYTES,
+    Outcome,
+)
+from wraft.core._state_machine.sharing import SharedObject, Sharing
+from wraft.core._state_machine.stored import StateDecoder
+from wraft.core._state_machine.timeline import Timeline, Timer
+from wraft.core._state_machine.unstorable import from_stored, to_stored
+from wraft.core._state_machine.values import ValueChanged
+from wraft.core._types import Release
+from wraft.core._wire.messages import APPLIED, FAILED
+from wraft.core.errors import (
+    StateFailed,
+    UnsupportedVersion,
+)
+from wraft.core.interfaces import ComparedState, ForcedState, SizedState, SnapshotState, State
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+
+
+class RollbackFailed(Exception):
+    """The state is unknown. Unlike a ``StateFailed``, this cannot come from a command's code."""
+
+
+class Program:
+    """Runs one release of a State's code, and keeps the copies of its state equal.
+
+    :param on_progress: see ``Hooks.on_progress``
+    :param shown: an equal State that becomes the mirror
+    :param checks_restore: ``save`` restores each custom snapshot as a trial
+    :raises InvalidState: ``apply`` is not annotated, or the state cannot be saved
+    """
+
+    def __init__(
+        self,
+        state: State,
+        release: Release | None,
+        on_progress: Callable[[], None],
+        *,
+        shown: State | None = None,
+        checks_restore: bool = False,
+    ) -> None:
+        self.codec = Codec(state)
+        self.state = state
+        self.release = release
+        """None if the code is a draft, or has no source."""
+        self.version = release.number if release else stored_version(state)
+        """The number that its snapshots, commands and timers carry."""
+        self.sized = state if isinstance(state, SizedState) else None
+        """The state, if the quota applies to it."""
+        self.has_changed = True
+        """Whether the state may have changed since ``Programs.update_own`` last migrated it."""
+        self.converter = Converter(type(state), self.version)
+        self.serializer = serializer_of(state, self.version, on_progress)
+        self.sharing = Sharing(state, on_progress)
+        self._on_progress = on_progress
+        self._apply = self.sharing.apply_function(state)
+        self._rollback: SpareCopy | RedoLog | None = None
+        if wants_rollback(state):
+            self.enable_rollback()
+        self.mirror: Mirror | None = None
+        if shown is not None:
+            self.mirror = Mirror(shown, state, self.sharing, on_progress, self._on_mirror_differs)
+        self._blank: Any = None
+        if checks_restore and isinstance(state, SnapshotState):
+            self._blank = deepcopy(state)
+
+    # --- commands ------------------------------------------------------------------------------
+
+    def decode_command(self, data: bytes) -> Any:
+        """:raises UnsupportedVersion: this release cannot decode it"""
+        try:
+            return self.codec.commands.decode_all((data,))[0]
+        except msgspec.DecodeError as error:
+            raise unsupported_command(error) from error
+
+    def convert(self, encoded: Collection[bytes], version: int) -> list[bytes]:
+        """Return commands of ``version`` in this release's form. See ``Converter``."""
+        if self.release is None:  # Code that runs unchecked may not know its own number.
+            version = min(version, self.version)
+        return [self.converter.convert(data, version) for data in encoded]
+
+    def command_of(self, timer: Timer) -> bytes:
+        """Return a timer's command in this release's form."""
+        if timer.version == self.version:
+            return timer.command
+        return self.convert((timer.command,), timer.version)[0]
+
+    def apply(
+        self, command: Any, data: bytes, new_context: Callable[[], Context], timeline: Timeline
+    ) -> Any:
+        """Apply a command to all copies and return its result, or roll it back and re-raise.
+
+        :param data: the encoded command
+        :param timeline: receives the timers that the command sets or cancels
+        :raises RollbackFailed: the command has failed, and could not be undone
+        """
+        self.has_changed = True
+        context = new_context()
+        try:
+            result = self._apply(command, context)
+            if context.timers:
+                timers = context.timers.items()
+                timeline.update({key: timer and self._encode_timer(timer) for key, timer in timers})
+        except (MemoryError, RecursionError):
+            raise
+        except Exception as failure:
+            if self._rollback is not None:
+                clear_locals(failure)
+                try:
+                    self._rollback.roll_back()
+                except StateFailed as error:
+                    raise RollbackFailed(error) from error.__cause__
+            elif self.mirror is not None:
+                self.mirror.apply(command, data, new_context(), has_failed=True)
+            raise
+        # Timers and random numbers advance a context, so each copy then needs a new one.
+        is_used = context.timers or context._random  # noqa: SLF001 - not for commands to see
+        if self._rollback is not None:
+            self._on_progress()  # Each run of a slow command is a step of its own.
+            self._rollback.record(command, data, new_context() if is_used else context)
+        if self.mirror is not None:
+            self._on_progress()
+            self.mirror.apply(command, data, new_context() if is_used else context)
+        return result
+
+    def _encode_timer(self, timer: tuple[float, Any, bool]) -> Timer:
+        when, command, is_duration = timer
+        # Normalize by re-encoding: one member may have 1 where a restored one has 1.0.
+        data = self.codec.encode_command(command, for_timer=True)
+        data = _encode(self.codec.commands.decode(data))
+        return Timer(when, data, is_duration, self.version)
+
+    def outcome_of(self, command: Any, result: object) -> Outcome:
+        """Return the outcome of an applied command: an error, if its result would change."""
+        try:
+            data = self.codec.encode_result(command, result)
+        except ValueChanged as error:
+            return _without_result(str(error))
+        if len(data) > MAX_RESULT_BYTES:
+            return _without_result(f"has {len(data)} bytes; the limit is {MAX_RESULT_BYTES}")
+        return Outcome(APPLIED, data)
+
+    def on_forced(self, forced_at: int) -> None:
+        """Tell a ``ForcedState`` of a forced recovery.
+
+        :raises StateFailed: the State has raised an exception
+        """
+        if not isinstance(self.state, ForcedState):
+            return
+        call = partial(self.codec.run, self.state.on_forced, forced_at)
+        try:
+            call()
+        except Exception as error:
+            raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
+        if self._rollback is not None:
+            self._rollback.record_change(call)
+        self._on_replaced()
+
+    # --- saving and loading --------------------------------------------------------------------
+
+    def save(self) -> bytes:
+        """Encode the state, and check as far as possible that the result may replace the log.
+
+        :raises Exception: it may not, or ``State.snapshot`` has failed
+        """
+        self._check_sharing()
+        data: object = self.serializer.save()
+        if not isinstance(data, bytes):
+            name = type(self.state).__name__
+            raise TypeError(f"{name}.snapshot must return bytes, not {type(data).__name__}")
+        if self._blank is not None:
+            self._check_restore(data)
+        return data
+
+    def _check_restore(self, data: bytes) -> None:
+        restored = deepcopy(self._blank)
+        self.codec.run(restored.restore, data)
+        if isinstance(self.state, ComparedState) and not compare_alike(self.state, restored):
+            raise ValueChanged("compared() differs after its snapshot is restored")
+
+    def load(self, data: bytes) -> None:
+        """Replace the state with one saved by this or another version."""
+        self.serializer.load(data)
+        self.sharing.error = None
+        if self._rollback is not None:
+            self._rollback.reset(data)
+        self._on_replaced()
+
+    def take_over(self, old: "Program") -> None:
+        """Replace the state with that of an earlier release, through ``migrate``.
+
+        If that state cannot be stored, ``migrate`` gets the offending values as they are. Those
+        that it does not correct are kept, so that an unrelated release does not lock the data.
+        """
+        try:
+            data = old.serializer.save()
+        except MemoryError:
+            raise  # Other members may succeed.
+        except Exception:  # noqa: BLE001 - the user's code or values
+            self._take_over_unstorable(old)
+        else:
+            self.load(data)
+
+    def _take_over_unstorable(self, old: "Program") -> None:
+        try:
+            if isinstance(old.state, SnapshotState) or isinstance(self.state, SnapshotState):
+                old.serializer.save()
+            stored = to_stored(old.state, msgspec.inspect.type_info(type(old.state)))
+        except MemoryError:
+            raise
+        except Exception as error:
+            raise ValueError(
+                f"it cannot be saved, even for `migrate` ({error!r}). Correct the code that causes "
+                f"this in the State and in release {old.version}, then run "
+                "`wraft release --amend`"
+            ) from error
+        kind = type(self.state)
+        fitted = StateDecoder(kind, self.version).fit(stored, old.version)
+        new = self.codec.run(from_stored, fitted, msgspec.inspect.type_info(kind))
+        copy_into(self.state, new, self._on_progress)
+        if isinstance(self._rollback, SpareCopy):
+            self._rollback.reset()
+        self._on_replaced()
+
+    # --- the copies ----------------------------------------------------------------------------
+
+    def copy_state(self) -> State:
+        """Return a copy of ``state`` to hand out. Raises TypeError if it cannot be copied."""
+        is_custom = isinstance(self.state, SnapshotState)
+        return deepcopy(self.state) if is_custom else copy_of(self.state, self._on_progress)
+
+    def enable_rollback(self) -> None:
+        """Roll back the commands that fail from now on."""
+        commands = self.codec.commands
+        if isinstance(self.state, SnapshotState):
+            self._rollback = RedoLog(self.serializer, self._apply, commands, self._on_progress)
+            return
+        spare = copy_of(self.state)
+        apply = self.sharing.apply_function(spare, repeats=True)
+        self._rollback = SpareCopy(
+            self.state,
+            spare,
+            apply,
+            commands,
+            on_progress=self._on_progress,
+            on_shared=self._note_sharing,
+        )
+
+    def _on_replaced(self) -> None:
+        self.has_changed = True
+        if self.mirror is not None:
+            self.mirror.reload()
+
+    def _check_sharing(self) -> None:
+        """:raises SharedObject: see ``Sharing.check``"""
+        copies = [self.state] if self.mirror is None else [self.state, self.mirror.state]
+        if isinstance(self._rollback, SpareCopy):
+            copies.insert(0, self._rollback.spare)  # A rollback may have replaced the object.
+        self.sharing.check(copies[0], copies[1:])
+
+    def _note_sharing(self) -> None:
+        """Check before copying removes the evidence. The next snapshot reports the result."""
+        with suppress(SharedObject):
+            self._check_sharing()
+
+    def _on_mirror_differs(self) -> None:
+        self._note_sharing()
+        if isinstance(self._rollback, SpareCopy):
+            # If a command was not deterministic, the spare has other values too.
+            self._rollback.record_change()
+
+
+def _without_result(reason: str) -> Outcome:
+    message = f"applied, but its result {reason}"[:MAX_ERROR_CHARACTERS]
+    return Outcome(FAILED, message.encode(errors="backslashreplace"))
+
+
+def unsupported_command(error: msgspec.DecodeError) -> UnsupportedVersion:
+    return UnsupportedVersion(
+        f"a command in the log cannot be read by this version of the state: {error}"
+    )
