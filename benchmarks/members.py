@@ -21,6 +21,7 @@ from wraft.core._consensus.effects import PeersChanged
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver, NeededPeers
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.records import bootstrap_record, first_record, restore
 from wraft.core._state_machine.state_machine import StateMachine
@@ -92,7 +93,8 @@ class Member:
             records.append(bootstrap_record(node_id, "cluster"))
         restored = restore(Journal(records), node_id)
         proposals = Proposals(config, node_id, first=1)
-        machine = StateMachine(Shop())
+        machine = StateMachine(Shop(), is_lazy=True)
+        health = StateHealth()
         self.node_id = node_id
         self.needed = NeededPeers(None, accept_others=True)
         self.peers: frozenset[NodeId] = frozenset()
@@ -106,7 +108,8 @@ class Member:
             Raft(config, restored, rng=rng, now=network.now),
             machine,
             proposals,
-            DurableQueue({}, machine, config, client=f"{node_id}.queue", first=1),
+            DurableQueue({}, machine, health, config, client=f"{node_id}.queue", first=1),
+            health=health,
             restored=restored,
             storage=self,
             send=self._send,
@@ -123,7 +126,7 @@ class Member:
 
     def write(self, number: int) -> None:
         """Propose an order."""
-        command = self._machine.encode_command(order(number, refuse_every=20))
+        command = self._machine.codec.encode_command(order(number, refuse_every=20))
         self.work(lambda: self.driver.submit(command, 10.0, lambda _: None))
 
     def append(self, record: bytes, done: Done, *, sync: bool) -> None:  # noqa: ARG002  see `Storage`

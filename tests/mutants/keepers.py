@@ -22,8 +22,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "an entry of an older term commits by counting replicas",
         "test_no_history_breaks_an_invariant",
         "core/_consensus/replication.py",
-        "(index := int(reached)) == raft.term",
-        "(index := int(reached))",
+        "(int(reached)) == raft.term",
+        "(int(reached))",
     ),
     Mutant(
         "a new session accepts commands of the client's expired session",
@@ -65,7 +65,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a leader whose replay differs returns its results to healthy members",
         "test_a_member_whose_replay_differs_waits_while_the_others_continue",
         "core/_driver/apply.py",
-        "if remote and not machine.replay_error:",
+        "if remote and not self.health.replay_error:",
         "if remote:",
     ),
     Mutant(
@@ -85,7 +85,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "migrate never gets a state that cannot be stored",
         "test_a_correcting_release_heals_a_wrong_value",
-        "core/_state_machine/state_machine.py",
+        "core/_state_machine/program.py",
         "self._take_over_unstorable(old)",
         "raise",
     ),
@@ -164,7 +164,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "a client's command has the empty sender of a timer",
         "test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer",
         "core/_state_machine/state_machine.py",
-        " or f\"client:{batch.client[: max(batch.client.find('/'), 0)]}\"",
+        " or _sender_of_client(batch.client)",
         "",
     ),
     Mutant(
@@ -177,8 +177,8 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a rollback returns to the state before an installed snapshot",
         "test_a_command_that_raises_changes_nothing",
-        "core/_state_machine/state_machine.py",
-        "self.rollback.reset(data)",
+        "core/_state_machine/program.py",
+        "self._rollback.reset(data)",
         "pass",
     ),
     # Keepers

@@ -132,7 +132,7 @@ def test_a_member_that_returns_does_not_depose_the_leader() -> None:
 def test_a_command_that_is_in_the_log_twice_is_applied_once() -> None:
     """WRaft applies a retried command twice."""
     machine = StateMachine(Ledger())
-    command = machine.encode_command(Append(7))
+    command = machine.codec.encode_command(Append(7))
     data = encode_session_commands(SessionCommands("client", 1, 1, (command,)))
     assert machine.apply(data) == machine.apply(data)
     assert machine.state == Ledger([7])

@@ -6,8 +6,8 @@ TIMER_BUGS = (
     Bug(
         "the time of a leader whose clock is behind takes the state's time back",
         "apply",
-        "if time > timeline.now:",
-        "if True:",
+        "max(self.timeline.now, time)",
+        "time",
         ("context",),
         "context",
     ),
@@ -70,8 +70,8 @@ TIMER_BUGS = (
     Bug(
         "a follower measures timers",
         "due",
-        "self._raft.role is not LEADER or self._machine.error",
-        "self._machine.error",
+        "self._raft.role is not LEADER or self._health.blocked",
+        "self._health.blocked",
         (),
         shown_by="test_only_a_leader_proposes_for_timers",
     ),

@@ -33,7 +33,7 @@ VERSION_BUGS = (
     Bug(
         "a command of an earlier release is not converted",
         "_apply_all",
-        "if batch.version != program.stored_version:",
+        "if batch.version != program.version:",
         "if False:",
         ("releases",),
         "edits",
@@ -41,7 +41,7 @@ VERSION_BUGS = (
     Bug(
         "a timer of an earlier release is not converted",
         "command_of",
-        "if timer.version == self.program.stored_version:",
+        "if timer.version == self.version:",
         "if True:",
         ("releases",),
         "edits",
@@ -72,8 +72,8 @@ VERSION_BUGS = (
     ),
     Bug(
         "the newest code continues from a snapshot of an earlier release",
-        "restore",
-        "self._program_of(snapshot.written_by)",
+        "load",
+        "self._program_of(written_by)",
         "self.own",
         _SAFETY,
         _UPDATES,
@@ -121,7 +121,7 @@ VERSION_BUGS = (
     Bug(
         "a member takes a snapshot of a state that could not apply an entry",
         "_take_snapshot",
-        "if self.state_error or self.corruption.refusal:",
+        "if self.health.error or self.corruption.refusal:",
         "if False:",
         (),
         shown_by="test_pending_reads_end_and_there_are_no_snapshots",
@@ -129,7 +129,7 @@ VERSION_BUGS = (
     Bug(
         "a read sees a state that is out of date",
         "read",
-        "self.machine.error or self.machine.replay_error or self.corruption.refusal:",
+        "self.health.error or self.corruption.refusal:",
         "None:",
         (),
         shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",

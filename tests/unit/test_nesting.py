@@ -62,7 +62,7 @@ DECODERS: dict[str, Callable[[int], object]] = {
     "batch": lambda levels: decode_session_commands(
         array_with(levels, NO_TEXT, ZERO, ZERO, NOTHING, ZERO)
     ),
-    "command": lambda levels: StateMachine(Leases()).decode_command(
+    "command": lambda levels: StateMachine(Leases()).programs.own.decode_command(
         array_with(levels, b"\xa5renew", ZERO)
     ),
     "snapshot": lambda levels: StateMachine(KeyValue()).restore(

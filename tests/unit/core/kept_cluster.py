@@ -123,7 +123,7 @@ class Devices(People):
             node_id=name,
             storage=self.storages.setdefault(name, MemoryStorage()),
             transport=self.network.transport(),
-            config=replace(self.config, switch_immediately=True),
+            config=replace(self.config, is_page=True),
             bootstrap=is_first,
         ) as node:
             yield node

@@ -13,6 +13,7 @@ from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.proposals import Proposals
 from wraft.core._state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
@@ -68,9 +69,14 @@ class Rig:
         self.on_pumped: Callable[[], None] = lambda: None
         """How often the pump has run."""
         self.state = state or KeyValue()
-        self.machine = StateMachine(self.state, max_clients=max_clients)
+        self.machine = StateMachine(
+            self.state, is_lazy=not self.config.is_page, max_clients=max_clients
+        )
+        self.health = StateHealth()
         self.proposals = Proposals(self.config, "me", first=1)
-        self.queue = DurableQueue({}, self.machine, self.config, client="queue", first=1)
+        self.queue = DurableQueue(
+            {}, self.machine, self.health, self.config, client="queue", first=1
+        )
         configuration = configuration or Configuration.of(voters)
         restored = Restored(node_id, sequence=1)
         if configuration.voters:
@@ -84,6 +90,7 @@ class Rig:
             self.machine,
             self.proposals,
             self.queue,
+            health=self.health,
             restored=restored,
             storage=self,
             send=self.send,
@@ -149,7 +156,7 @@ class Rig:
         """Propose a Put. The returned list gets the answer."""
         answers: list[object] = []
         self.driver.submit(
-            self.machine.encode_command(KeyValue.put(key, value)), timeout, answers.append
+            self.machine.codec.encode_command(KeyValue.put(key, value)), timeout, answers.append
         )
         return answers
 
@@ -202,5 +209,5 @@ def alone(config: Config | None = None) -> Rig:
 
 def command(client: str, sequence: int, key: str, *, proposed_at: int = 0) -> bytes:
     """Return the data of an entry with a Put of "v"."""
-    encoded = StateMachine(KeyValue()).encode_command(KeyValue.put(key, "v"))
+    encoded = StateMachine(KeyValue()).codec.encode_command(KeyValue.put(key, "v"))
     return encode_session_commands(SessionCommands(client, sequence, 0, (encoded,), proposed_at))

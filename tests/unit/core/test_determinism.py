@@ -433,7 +433,7 @@ class Careful(Struct, dict=True):
 
 def test_correct_code_passes() -> None:
     game = Replica(Careful())
-    game.machine.on_applied = lambda *_: LOG.append(time.ctime(time.time()))
+    game.machine.hooks.on_applied = lambda *_: LOG.append(time.ctime(time.time()))
     for count in (4, 40):
         game.propose(Careful.play({*NAMES, *map(str, range(count))}))
     game.advance(5)

@@ -130,7 +130,7 @@ async def test_queued_commands_keep_the_sender_that_they_were_given() -> None:
 async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> None:
     def batch(sender: str) -> tuple[int, bytes]:
         proposals = Proposals(QUICK, "script", first=1, sender=sender)
-        proposals.add(StateMachine(Table()).encode_command(Table.sit()), 0, 1, lambda _: None)
+        proposals.add(StateMachine(Table()).codec.encode_command(Table.sit()), 0, 1, lambda _: None)
         proposed = proposals.take(0, 0)
         return proposed.request, proposed.data
 
@@ -147,7 +147,7 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
 
 
 async def test_nobody_can_propose_a_timer_only_command() -> None:
-    data = StateMachine(Table()).own.codec.encode_command(Table.score(), for_timer=True)
+    data = StateMachine(Table()).codec.encode_command(Table.score(), for_timer=True)
     async with member() as node:
         await node.propose(Table.sit())
         with pytest.raises(TypeError, match="score is timer-only and cannot be proposed"):

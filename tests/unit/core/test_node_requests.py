@@ -293,7 +293,7 @@ class Client:
 async def test_a_client_proposes_through_the_node_until_it_is_closed() -> None:
     client = Client()
     proposals = Proposals(Config(), "client", first=1)
-    encode = StateMachine(KeyValue()).encode_command
+    encode = StateMachine(KeyValue()).codec.encode_command
     async with member(bootstrap=True) as node:
         port = node.serve_client("client", client)
         assert port.proposed_at == 0

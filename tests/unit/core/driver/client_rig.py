@@ -37,7 +37,7 @@ class Client:
         """Propose to set these keys to "v", by default "k", and return the batch."""
         rig = self.rig
         for key in keys or ("k",):
-            data = rig.machine.encode_command(KeyValue.put(key, "v"))
+            data = rig.machine.codec.encode_command(KeyValue.put(key, "v"))
             self.proposals.add(data, rig.now, 5.0, self.results.append)
         batch = self.proposals.take(rig.now, rig.machine.sessions.command_count)
         rig.driver.propose_for(self, batch)

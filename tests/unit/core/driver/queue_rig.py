@@ -8,6 +8,7 @@ from tests.unit.core.rig import alone
 from wraft.core import Config, Context, QueuedCommand
 from wraft.core._consensus.effects import Proposed
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import StateHealth
 from wraft.core._state_machine.state_machine import StateMachine
 
 
@@ -55,6 +56,7 @@ class QueueRig:
         self.raft = alone().raft
         self.storage = FailingStorage()
         self.machine = StateMachine(Texts(), max_clients=max_clients)
+        self.health = StateHealth()
         self.results: list[Any] = []
         self._starts = 0
         self.restart()
@@ -65,6 +67,7 @@ class QueueRig:
         self.queue = DurableQueue(
             self.storage,
             self.machine,
+            self.health,
             self.config,
             client=f"client {self._starts}",
             first=1000 * self._starts,
@@ -94,7 +97,7 @@ class QueueRig:
         other = QueueRig()
         for number in range(2):
             other.queue = DurableQueue(
-                {}, other.machine, self.config, client=f"other {number}", first=1
+                {}, other.machine, other.health, self.config, client=f"other {number}", first=1
             )
             self.machine.apply(other.propose("other").data)
 

@@ -28,7 +28,7 @@ NEXT_RELEASE = replace(Configuration.of("abc"), release=Release(2, "b"))
 def test_the_state_stays_at_the_last_entry_that_it_could_apply() -> None:
     rig, _ = outdated()
     assert rig.driver.error is None
-    assert "entry 3 cannot be applied" in str(rig.driver.state_error)
+    assert "entry 3 cannot be applied" in str(rig.driver.health.error)
     assert (rig.state.items, rig.raft.applied_index) == ({"k": "v"}, 2)
     rig.to("b")
     rig.deliver("b", AppendEntries(1, 4, 1, 5, (entry(5, 1, command("c", 2, "l")),)))
@@ -41,7 +41,7 @@ def test_a_version_that_this_program_does_not_know_is_not_applied() -> None:
     rig = Rig("abc").follow()
     entries = (configured(2, 1, NEXT_RELEASE), entry(3, 1, command("c", 1, "k")))
     rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
-    assert rig.machine.missing_release == 2
+    assert rig.health.missing_release == 2
     assert rig.state.items == {}
 
 
@@ -52,7 +52,7 @@ def test_a_snapshot_of_a_newer_version_is_stored_and_not_loaded() -> None:
     encoded = prepare_snapshot(Snapshot(9, 1, 8, NEXT_RELEASE, newer.snapshot()))
     size = len(encoded.payload)
     rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
-    assert rig.machine.missing_release == 2
+    assert rig.health.missing_release == 2
     assert rig.raft.snapshot is not None
     assert (rig.raft.snapshot.index, len(rig.checkpoints)) == (9, 1)
     assert rig.to("b") == [AppendReply(1, True, 9)]

@@ -20,18 +20,18 @@ from wraft.core._state_machine.state_machine import StateMachine
 
 def machine_of(program: type, *, active: type) -> StateMachine:
     machine = StateMachine(program())
-    machine.use_release(releases_of(active).own)
+    machine.programs.switch_to(releases_of(active).own)
     return machine
 
 
 def switch(machine: StateMachine) -> None:
-    machine.use_release(machine.own.release)
+    machine.programs.switch_to(machine.programs.own.release)
 
 
 def apply(machine: StateMachine, command: object, version: int) -> None:
     number = machine.sessions.command_count
     batch = SessionCommands("me", number, number, (encode(command),), version=version)
-    machine.decode_result(machine.apply(encode(batch))[2][0])
+    machine.codec.decode_outcome(machine.apply(encode(batch))[2][0])
 
 
 def test_only_commands_of_an_earlier_release_are_converted() -> None:
@@ -63,7 +63,9 @@ def test_a_timer_is_converted_once_even_after_a_snapshot() -> None:
 
 
 def proposals_of(answers: list[Any], *commands: object) -> Proposals:
-    proposals = Proposals(Config(), "me", first=1, converter=StateMachine(NewTill()).own.converter)
+    proposals = Proposals(
+        Config(), "me", first=1, converter=StateMachine(NewTill()).programs.own.converter
+    )
     proposals.leader = "a"
     for command in commands:
         proposals.add(encode(command), 0.0, 5.0, answers.append)

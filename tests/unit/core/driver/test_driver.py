@@ -193,7 +193,7 @@ def replies(rig: Rig) -> list[ForwardReply]:
 
 def test_the_leader_answers_each_command_of_a_peers_batch() -> None:
     rig = Rig("abc").lead()
-    commands = tuple(rig.machine.encode_command(KeyValue.put(key, "v")) for key in ("k", "l"))
+    commands = tuple(rig.machine.codec.encode_command(KeyValue.put(key, "v")) for key in ("k", "l"))
     data = encode_session_commands(SessionCommands("c", 70, 70, commands))
     rig.deliver("c", Forward((ForwardedProposal(70, data),)))
     rig.accept("b")

@@ -12,6 +12,7 @@ from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry, lowered
 from wraft.core import Context
 from wraft.core._consensus.effects import Proposed
+from wraft.core._driver.health import Blocked
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import NOOP, Entry
 from wraft.core._wire.messages import (
@@ -307,7 +308,7 @@ def test_a_member_that_cannot_apply_the_log_neither_proposes_nor_refuses() -> No
     rig = QueueRig()
     rig.add("long", "a")
     rig.machine = StateMachine(ShortTexts())
-    rig.machine.error = "it is out of date"
+    rig.health.blocked = Blocked("it is out of date")
     assert (rig.restart(), rig.results) == ([], [])
 
 

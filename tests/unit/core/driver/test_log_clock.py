@@ -11,6 +11,7 @@ from tests.keyvalue import KeyValue
 from tests.unit.core.rig import Rig
 from tests.unit.core.state_machine.table import Table
 from wraft.core import Config, Context, MsgpackDecoder, Role, command
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.log_clock import LogClock
 from wraft.core._state_machine.sessions import encode_timer_entry, expired_timers_in
 from wraft.core._state_machine.state_machine import StateMachine
@@ -34,7 +35,7 @@ class Member:
         self.machine = machine = StateMachine(Table())
         machine.timeline.now = log
         machine.timeline.update({1: Timer(timer, b"", is_duration)})
-        self.clock = LogClock(Config(), raft, machine, lambda: self.wall + self.now)
+        self.clock = LogClock(Config(), raft, machine, StateHealth(), lambda: self.wall + self.now)
         self.clock.on_applied(0.0)
 
     def time_after(self, seconds: float) -> float:
@@ -169,7 +170,7 @@ def test_constant_renewals_keep_one_key_and_do_not_delay_another() -> None:
 def test_many_timers_end_together() -> None:
     rig = Rig(state=Expiring())
     rig.driver.tick()
-    rig.driver.submit(rig.machine.encode_command(Expiring.fill(10_000)), 5, lambda _: None)
+    rig.driver.submit(rig.machine.codec.encode_command(Expiring.fill(10_000)), 5, lambda _: None)
     rig.wait(9.99)
     assert len(rig.state.items) == 10_000
     rig.wait(0.2)

@@ -131,7 +131,7 @@ def test_the_last_of_several_headers_before_a_step_counts() -> None:
         rig.deliver("b", append(1, 2, 1), blocked)
         rig.deliver("b", append(1, 2, 1), able)
 
-    rig.machine.on_applied = change_twice  # The pump runs, so it takes no step meanwhile.
+    rig.machine.hooks.on_applied = change_twice  # The pump runs, so it takes no step meanwhile.
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)), able)
     assert rig.state.items == {"k": "v"}
     assert rig.raft.headers["b"] == able

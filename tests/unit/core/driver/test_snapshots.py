@@ -25,7 +25,7 @@ def restored(data: bytes) -> object:
 
 def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:
     rig = Rig("abc").lead()
-    rig.machine.on_applied = lambda _command, _result: rig.driver.request_snapshot()
+    rig.machine.hooks.on_applied = lambda _command, _result: rig.driver.request_snapshot()
     for number in range(3):
         rig.submit(str(number), "v")
     rig.driver.tick()

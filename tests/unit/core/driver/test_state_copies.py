@@ -12,7 +12,10 @@ from wraft.core._wire.messages import StateChunk, StateRequest
 def copies_of(rig: Rig) -> tuple[StateCopies, list[StateRequest | StateChunk]]:
     """Return the copies of this member, whose clock stands at 0, and the messages they send."""
     sent: list[StateRequest | StateChunk] = []
-    return StateCopies(rig.raft, rig.machine, lambda _, one: sent.append(one), lambda: 0), sent
+    copies = StateCopies(
+        rig.raft, rig.machine, rig.health, lambda _, one: sent.append(one), lambda: 0
+    )
+    return copies, sent
 
 
 def with_state() -> Rig:

@@ -81,7 +81,7 @@ def test_clients_that_always_propose_again_do_not_keep_the_pump_running() -> Non
 
     def repeat(answer: object) -> None:
         answers.append(answer)
-        rig.driver.submit(rig.machine.encode_command(KeyValue.put("k", "v")), 5.0, repeat)
+        rig.driver.submit(rig.machine.codec.encode_command(KeyValue.put("k", "v")), 5.0, repeat)
 
     repeat(None)
     count = len(answers)
@@ -238,7 +238,7 @@ def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
 def test_a_callback_can_halt_the_member() -> None:
     rig = Rig("abc").lead()
     rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))
-    data = rig.machine.encode_command(KeyValue.put("k", "v"))
+    data = rig.machine.codec.encode_command(KeyValue.put("k", "v"))
     rig.driver.submit(data, 9.0, lambda _: rig.driver.halt(Stopped("over")))
     rig.driver.tick()
     rig.to("c")

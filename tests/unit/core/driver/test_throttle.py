@@ -47,7 +47,7 @@ class Leader:
 
     def propose(self, count: int, seconds: float) -> None:
         for number in range(self.proposed, self.proposed + count):
-            data = self.rig.machine.encode_command(Work.work(number, seconds))
+            data = self.rig.machine.codec.encode_command(Work.work(number, seconds))
             self.rig.driver.submit(data, 10, partial(self.results.__setitem__, number))
         self.proposed += count
 

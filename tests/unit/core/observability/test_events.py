@@ -126,7 +126,7 @@ def test_a_leader_that_steps_down_does_not_know_whether_peers_have_recovered() -
 
 
 def test_a_switch_to_a_release_that_this_member_lacks() -> None:
-    first = replace(Configuration.of("abc"), release=Rig().machine.own.release)
+    first = replace(Configuration.of("abc"), release=Rig().machine.programs.own.release)
     rig = Rig(configuration=first).follow()
     rig.deliver("b", AppendEntries(1, 1, 1, 1, ()))
     changes = Changes(rig.driver)
@@ -134,7 +134,7 @@ def test_a_switch_to_a_release_that_this_member_lacks() -> None:
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry,)))
     events = changes.poll()
     assert ReleaseActivated(2) in events
-    assert MemberOutdated("a", str(rig.driver.state_error)) in events
+    assert MemberOutdated("a", str(rig.driver.health.error)) in events
     assert changes.poll() == []
 
 

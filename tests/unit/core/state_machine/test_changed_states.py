@@ -183,6 +183,6 @@ class Notes(Struct):
 def test_a_command_that_no_member_could_read_is_not_proposed() -> None:
     machine = StateMachine(Notes())
     with pytest.raises(TypeError, match="is a Larger, but a Old when it arrives"):
-        machine.encode_command(Larger())
+        machine.codec.encode_command(Larger())
     with pytest.raises(UnsupportedVersion, match="has no field `size`"):
-        machine.decode_command(msgspec.msgpack.encode(Larger()))
+        machine.programs.own.decode_command(msgspec.msgpack.encode(Larger()))

@@ -112,8 +112,12 @@ def test_a_dataclass_has_commands_and_they_share_no_default() -> None:
 
 def test_a_new_parameter_matters_only_where_it_is_used() -> None:
     old, new = StateMachine(Notes()), StateMachine(NewerNotes())
-    assert new.decode_command(old.encode_command(Notes.add("a"))) == NewerNotes.add("a")
-    assert old.decode_command(new.encode_command(NewerNotes.add("a"))) == Notes.add("a")
+    assert new.programs.own.decode_command(
+        old.codec.encode_command(Notes.add("a"))
+    ) == NewerNotes.add("a")
+    assert old.programs.own.decode_command(
+        new.codec.encode_command(NewerNotes.add("a"))
+    ) == Notes.add("a")
 
 
 class Defaults(Struct):
@@ -139,9 +143,9 @@ def test_an_annotation_may_name_a_later_class_without_quotes() -> None:
     [(NewerNotes.add("a", type="bold"), "unknown field `type_`"), (NewerNotes.clear(), "'clear'")],
 )
 def test_an_unknown_command_or_argument_is_an_error(call: Call[Any, Any], error: str) -> None:
-    data = StateMachine(NewerNotes()).encode_command(call)
+    data = StateMachine(NewerNotes()).codec.encode_command(call)
     with pytest.raises(UnsupportedVersion, match=error):
-        StateMachine(Notes()).decode_command(data)
+        StateMachine(Notes()).programs.own.decode_command(data)
 
 
 class Plain:
@@ -196,11 +200,11 @@ class Bell(Struct):
 @pytest.mark.parametrize("sender", ["a member", ""])
 def test_a_timer_only_command_in_the_log_is_refused(sender: str) -> None:
     machine = StateMachine(bell := Bell())
-    data = machine.own.codec.encode_command(Bell.ring(), for_timer=True)
+    data = machine.codec.encode_command(Bell.ring(), for_timer=True)
     batch = SessionCommands("", 1, 1, (data,), sender=sender)
     _, _, (outcome,) = machine.apply(encode_session_commands(batch))
     with pytest.raises(Refused, match="Only a timer can run ring"):
-        machine.decode_result(outcome)
+        machine.codec.decode_outcome(outcome)
     assert bell.rings == 0
 
 
@@ -242,4 +246,4 @@ class TestNewIds(StateConformance):
         assert tags.state.ids[:2] == [calls[0].key, "given"]
         assert len(set(tags.state.ids) - {"given"}) == 6
         with pytest.raises(UnsupportedVersion, match="missing required field `key`"):
-            tags.machine.decode_command(msgspec.msgpack.encode({"type": "add"}))
+            tags.machine.programs.own.decode_command(msgspec.msgpack.encode({"type": "add"}))

@@ -35,7 +35,7 @@ def test_a_snapshot_that_loses_a_compared_value_is_refused() -> None:
 
 def test_a_compared_value_that_changes_outside_a_command_is_reset() -> None:
     tally = Tally()
-    mirror = StateMachine(tally, is_shared=True).mirror
+    mirror = StateMachine(tally, is_shared=True).programs.own.mirror
     assert mirror is not None
     tally.total = 5
     assert mirror.check()
@@ -48,7 +48,7 @@ def test_a_state_whose_snapshot_fails_cannot_be_passed_on() -> None:
     machine = StateMachine(tally)
     tally.total = -1
     with pytest.raises(ValueError, match="it cannot be saved, even for `migrate`"):
-        StateMachine(Tally()).program.take_over(machine.program)
+        StateMachine(Tally()).programs.active.take_over(machine.programs.active)
 
 
 def test_a_state_that_fails_to_count_its_size_has_none() -> None:
@@ -61,6 +61,6 @@ def test_a_state_that_fails_to_count_its_size_has_none() -> None:
 
     sized = Sized()
     machine = StateMachine(sized)
-    assert machine.counted_size() is None
+    assert machine.quota.counted_size() is None
     sized.total = 2
-    assert machine.counted_size() == 50
+    assert machine.quota.counted_size() == 50

@@ -185,7 +185,7 @@ class Rows(Struct):
 
 def apply(machine: StateMachine, call: object) -> None:
     number = machine.sessions.command_count + 1
-    batch = SessionCommands("client", number, number, (machine.encode_command(call),))
+    batch = SessionCommands("client", number, number, (machine.codec.encode_command(call),))
     machine.apply(encode_session_commands(batch))
 
 
@@ -222,7 +222,7 @@ def test_a_refusal_keeps_what_a_nondeterministic_command_was_seen_to_store() -> 
     machine = StateMachine(shown := Rows(), is_shared=True)
     apply(machine, Rows.fill(1))
     apply(machine, Rows.rename())
-    assert machine.mirror is not None
-    assert machine.mirror.check()
+    assert machine.programs.own.mirror is not None
+    assert machine.programs.own.mirror.check()
     apply(machine, Rows.refuse("checking"))
     assert machine.state == shown

@@ -1,12 +1,15 @@
 """A State behind bytes: commands are applied once, and errors of ``apply`` are results."""
 
 from asyncio import CancelledError
+from functools import partial
 from typing import Any
 
 import pytest
 from msgspec import Struct
 
 from wraft.core import Context
+from wraft.core._driver.apply import known_outcomes
+from wraft.core._driver.health import StateHealth
 from wraft.core._state_machine.failures import MAX_ERROR_CHARACTERS
 from wraft.core._state_machine.sessions import (
     MAX_RESULT_BYTES,
@@ -70,7 +73,7 @@ def counter() -> StateMachine:
 
 def entry(machine: StateMachine, *commands: object, first: int = 1, client: str = "c") -> bytes:
     """Encode commands that were proposed together."""
-    encoded = tuple(machine.encode_command(command) for command in commands)
+    encoded = tuple(machine.codec.encode_command(command) for command in commands)
     return encode_session_commands(SessionCommands(client, first, 0, encoded))
 
 
@@ -92,16 +95,16 @@ def test_repeated_commands_have_the_first_results() -> None:
     machine = counter()
     machine.apply(entry(machine, Add(1), Add(2)))
     data = entry(machine, Add(1), Add(2), Add(3))
-    assert machine.known_outcomes(data) is None
+    assert known_outcomes(data, machine, StateHealth()) is None
     for _ in range(2):
         assert machine.apply(data)[2] == applied(1, 3, 6)
-    assert machine.known_outcomes(data) == applied(1, 3, 6)
+    assert known_outcomes(data, machine, StateHealth()) == applied(1, 3, 6)
     assert machine.state == Counter(6)
 
 
 def test_observers_see_each_successful_command_once() -> None:
     machine, calls = counter(), list[object]()
-    machine.on_applied = lambda command, result: calls.append((command, result))
+    machine.hooks.on_applied = lambda command, result: calls.append((command, result))
     data = entry(machine, Add(5), Fail("no"), Add(1))
     machine.apply(data)
     machine.apply(data)
@@ -126,7 +129,7 @@ def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, 
     machine = StateMachine(Wrong())
     (outcome,) = machine.apply(entry(machine, 1))[2]
     with pytest.raises(OutcomeUnknown, match=f"applied, but its result cannot be encoded: {error}"):
-        machine.decode_result(outcome)
+        machine.codec.decode_outcome(outcome)
 
 
 def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
@@ -145,7 +148,7 @@ def test_a_result_that_is_too_large_is_lost_but_no_failure() -> None:
     )[2]
     assert (fits.status, len(fits.data)) == (APPLIED, MAX_RESULT_BYTES)
     with pytest.raises(OutcomeUnknown, match=r"^applied, but its result has 262145 bytes"):
-        machine.decode_result(over)
+        machine.codec.decode_outcome(over)
 
 
 @pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit, CancelledError])
@@ -169,7 +172,7 @@ def test_observers_hear_only_of_complete_entries() -> None:
 
     machine = StateMachine(Exhausted())
     heard: list[tuple[int, int]] = []
-    machine.on_applied = lambda command, result: heard.append((command, result))
+    machine.hooks.on_applied = lambda command, result: heard.append((command, result))
     with pytest.raises(StateFailed):
         machine.apply(entry(machine, 1, 2))
     machine.apply(entry(machine, 3, 4))
@@ -181,7 +184,10 @@ def test_observers_hear_only_of_complete_entries() -> None:
 )
 def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
     data = encode_session_commands(SessionCommands("c", 1, 0, (command,)))
-    for method in (counter().apply, counter().known_outcomes):
+    for method in (
+        counter().apply,
+        partial(known_outcomes, machine=counter(), health=StateHealth()),
+    ):
         with pytest.raises(UnsupportedVersion, match="cannot be read by this version of the state"):
             method(data)
 
@@ -196,23 +202,23 @@ def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
 )
 def test_only_commands_that_apply_takes_can_be_encoded(command: object) -> None:
     with pytest.raises(TypeError, match="not a command of Counter"):
-        counter().encode_command(command)
+        counter().codec.encode_command(command)
 
 
 def test_a_command_cannot_be_nested_too_deeply() -> None:
     machine = StateMachine(Anything())
     machine.apply(entry(machine, nested(MAX_NESTING)))
     with pytest.raises(TypeError, match="nested over 500 levels"):
-        machine.encode_command(nested(MAX_NESTING + 1))
+        machine.codec.encode_command(nested(MAX_NESTING + 1))
 
 
 def test_failed_outcomes_raise_when_they_are_decoded() -> None:
     machine = StateMachine(Anything())
-    assert machine.decode_result(Outcome(APPLIED, b"\xda\x02\x00" + b"x" * 512)) == "x" * 512
+    assert machine.codec.decode_outcome(Outcome(APPLIED, b"\xda\x02\x00" + b"x" * 512)) == "x" * 512
     with pytest.raises(CommandFailed, match=r"^ValueError: no \\xff$"):
-        machine.decode_result(Outcome(FAILED, b"ValueError: no \xff"))
+        machine.codec.decode_outcome(Outcome(FAILED, b"ValueError: no \xff"))
     with pytest.raises(OutcomeUnknown, match="nested over 500 levels"):
-        machine.decode_result(Outcome(APPLIED, DEEP))
+        machine.codec.decode_outcome(Outcome(APPLIED, DEEP))
 
 
 class One(Struct):
@@ -244,7 +250,7 @@ def test_a_snapshot_contains_the_state_and_the_sessions() -> None:
     before.apply(data)
     after.restore(before.snapshot())
     assert after.state == Counter(3)
-    assert after.known_outcomes(data) == applied(3)
+    assert known_outcomes(data, after, StateHealth()) == applied(3)
     assert after.snapshot() == before.snapshot()
 
 

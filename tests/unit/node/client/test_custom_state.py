@@ -168,7 +168,7 @@ async def test_a_read_only_token_changes_nothing(members: Members) -> None:
 
 
 async def test_a_query_that_modifies_a_large_state_misleads_nobody(members: Members) -> None:
-    members.members[0].node._machine.mirror.due = inf  # type: ignore[union-attr]  # as if large
+    members.members[0].node._programs.own.mirror.due = inf  # type: ignore[union-attr]  # as if large
     async with client_of(members) as client:
         for _ in range(10):
             with pytest.raises(QueryFailed, match="modifies the State"):

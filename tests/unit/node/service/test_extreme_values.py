@@ -187,7 +187,7 @@ class Cluster:
         leader = self.by_role[0].raft
         for member in self.members:
             driver = member.node._started()
-            assert (driver.error, driver.state_error) == (None, None), case
+            assert (driver.error, driver.health.error) == (None, None), case
         return all(
             (raft.leader, raft.term, raft.applied_index, raft.amnesia.recovering)
             == (leader.node_id, leader.term, leader.log.last_index, False)

@@ -35,7 +35,7 @@ async def test_a_pending_change_that_the_stored_data_includes_is_not_shown_twice
 
 def fail_to_switch(browser: Browser, monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
     """The next configuration in its log names a release that it cannot use."""
-    monkeypatch.setattr(browser.session.node._machine, "use_release", Mock(side_effect=error))
+    monkeypatch.setattr(browser.session.node._programs, "switch_to", Mock(side_effect=error))
 
 
 @pytest.mark.parametrize(

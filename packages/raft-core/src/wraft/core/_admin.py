@@ -273,7 +273,7 @@ class Admin:
         if driver.error is not None:
             raise Stopped(f"this member cannot take a snapshot: {driver.error}")
         driver.request_snapshot(accept_replay=accept_replay)
-        if reason := driver.state_error or driver.corruption.refusal or driver.compaction_error:
+        if reason := driver.health.error or driver.corruption.refusal or driver.compaction_error:
             raise StateFailed(reason)
 
     async def confirm_leader(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - it ends in an error, not a cancellation
@@ -371,7 +371,8 @@ class Admin:
         check_number("newer_than", newer_than, whole=True, may_be_zero=True)
         seconds = self._config.propose_timeout if timeout is None else timeout
         machine = StateMachine(into)
-        driver, number = self._started(), randbits(47)
+        driver = self._started()
+        number = randbits(47)
         driver.require_running()
         answered: asyncio.Future[StateChunk | None] = self._running_loop().create_future()
         copies = driver.state_copies

@@ -17,6 +17,7 @@ from threading import get_ident
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from wraft.core._consensus.effects import Proposed
+from wraft.core._driver.health import active_version
 from wraft.core._types import RequestId, generation_of
 from wraft.core._wire.messages import Header
 from wraft.core.errors import OutcomeUnknown, Stopped
@@ -158,7 +159,7 @@ class ClientPort:
     @property
     def release(self) -> int:
         """The value for the client to pass to ``Proposals.on_release``."""
-        return self._driver.machine.active_version
+        return active_version(self._driver.machine, self._driver.health)
 
     @property
     def window(self) -> int:

@@ -97,9 +97,12 @@ class Config(Struct, frozen=True, kw_only=True):
     """Whether the storage ends with this member; by default, whether it is a ``MemoryStorage``.
     While any voter is not volatile, a volatile member has priority 0, and is not promoted.
     """
-    switch_immediately: bool = False
-    """Whether this member switches the cluster to its newer release without waiting for the others,
-    as a page does. They then stop applying entries until they are updated.
+    is_page: bool = False
+    """Whether this member is a page, which no operator can update in turn with the others.
+
+    A page switches the cluster to its newer release without waiting for the other members, which
+    then stop applying entries until they are updated. It also keeps ``Node.state`` migrated before
+    the switch, and accepts a replay that an amended release has changed.
     """
     max_members: int = 128
     """The maximum number of voters and learners that a leader adds automatically; see
@@ -157,7 +160,7 @@ class Config(Struct, frozen=True, kw_only=True):
             value = getattr(self, name)
             if kind in (int, float):
                 check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
-        check_type("switch_immediately", self.switch_immediately, bool, "True or False")
+        check_type("is_page", self.is_page, bool, "True or False")
         check_type("is_volatile", self.is_volatile, bool | None, "True, False or None")
         if self.election_timeout < 2 * self.heartbeat_interval:
             least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"

@@ -177,7 +177,8 @@ class Changes:
     def poll(self) -> list[Event]:
         """Return the new events in a fixed order, ignoring changes that have since been undone."""
         events: list[Event] = []
-        raft, dropped = self.driver.raft, self.driver.dropped
+        raft = self.driver.raft
+        dropped = self.driver.dropped
         role, leader, configuration, connected, snapshot, count, incompatible, error = self._known
         if raft.role is not role:
             events.append(RoleChanged(raft.role, raft.term))
@@ -240,10 +241,13 @@ class Changes:
         ]
 
     def _find_releases(self, raft: Raft) -> list[Event]:
-        outdated, before = outdated_members(raft), self._outdated
-        release, earlier = self.driver.audit.configuration.release, self._release
-        self._outdated, self._release = outdated, release
-        error = self.driver.state_error or ""
+        outdated = outdated_members(raft)
+        before = self._outdated
+        release = self.driver.audit.configuration.release
+        earlier = self._release
+        self._outdated = outdated
+        self._release = release
+        error = self.driver.health.error or ""
         return [
             *(
                 [ReleaseActivated(release.number)]
@@ -257,7 +261,8 @@ class Changes:
         ]
 
     def _remember(self) -> None:
-        raft, dropped = self.driver.raft, self.driver.dropped
+        raft = self.driver.raft
+        dropped = self.driver.dropped
         self._known = (
             raft.role,
             raft.leader,

@@ -216,7 +216,10 @@ class Status(Struct, frozen=True, kw_only=True):
 
 def status_of_member(driver: Driver) -> Status:
     """Return a member's full status, including what only the driver knows."""
-    status, machine = status_of(driver.raft, driver.error), driver.machine
+    status = status_of(driver.raft, driver.error)
+    machine = driver.machine
+    blocked = driver.health.blocked
+    mirror = machine.programs.own.mirror
     return replace(
         status,
         comparison=driver.corruption.comparison(),
@@ -230,12 +233,12 @@ def status_of_member(driver: Driver) -> Status:
         ),
         state=replace(
             status.state,
-            error=driver.state_error,
-            missing_release=machine.missing_release,
-            migration_error=machine.migration_error,
-            stuck_entry=machine.stuck_entry,
+            error=driver.health.error,
+            missing_release=driver.health.missing_release,
+            migration_error=machine.programs.migration_error,
+            stuck_entry=blocked.entry if blocked else 0,
             unstorable=machine.unstorable,
-            undone_change=None if machine.mirror is None else machine.mirror.undone,
+            undone_change=None if mirror is None else mirror.undone,
         ),
         log=replace(
             status.log,
@@ -252,8 +255,9 @@ def status_of(raft: Raft, error: str | None) -> Status:
     """
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if error is None else raft.connected
-    unused = {*raft.keepers.connected} - configuration.members if configuration.voters else set()
-    recovering_members, lagging = known_recovering(raft), lagging_members(raft)
+    unused = set(raft.keepers.connected) - configuration.members if configuration.voters else set()
+    recovering_members = known_recovering(raft)
+    lagging = lagging_members(raft)
     return Status(
         node_id=raft.node_id,
         role=_role(raft),
@@ -336,6 +340,8 @@ def _log_summaries(raft: Raft) -> dict[NodeId, PeerLogSummary]:
 
 
 def _progress(raft: Raft) -> dict[NodeId, PeerStatus]:
+    if raft.leadership is None:
+        return {}
     return {
         peer: PeerStatus(
             progress.match_index,
@@ -343,5 +349,5 @@ def _progress(raft: Raft) -> dict[NodeId, PeerStatus]:
             progress.inflight_messages,
             progress.state.value,
         )
-        for peer, progress in sorted(raft.leadership.progress.items() if raft.leadership else ())
+        for peer, progress in sorted(raft.leadership.progress.items())
     }

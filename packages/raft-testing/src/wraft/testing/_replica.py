@@ -6,6 +6,7 @@ from wraft.core import Call, StateChecks
 from wraft.core._driver.countdowns import Countdowns
 from wraft.core._driver.proposals import require_proposable
 from wraft.core._state_machine.commands import QueryOf
+from wraft.core._state_machine.hooks import Hooks
 from wraft.core._state_machine.sessions import (
     OWNER,
     SessionCommands,
@@ -55,13 +56,13 @@ class Replica(Generic[S_co]):
         self._checks = None
         if check_seconds is not None:
             self._checks = StateChecks(self._nondeterminism.append, seconds=check_seconds)
+        self._errors: list[Exception] = []
+        hooks = Hooks(on_failed=self._errors.append)
         new_machine = StateMachine if self._checks is None else self._checks.machine
-        self.machine: StateMachine = new_machine(untyped, is_shared=True)
+        self.machine: StateMachine = new_machine(untyped, hooks=hooks, is_shared=True)
         """The state machine that wraps the state, as in a member."""
         self.machine.timeline.cluster = str(seed)
         self.machine.timeline.now = now
-        self._errors: list[Exception] = []
-        self.machine.on_failed = self._errors.append
         self._next = 1
         self._countdowns = Countdowns(limit=MAX_TIMERS)
 
@@ -97,15 +98,16 @@ class Replica(Generic[S_co]):
         """
         if not sender:
             raise ValueError('only a timer has the sender "": let it run with advance')
-        machine, sender = self.machine, OWNER + sender if is_owner else sender
-        data = machine.encode_command(command)
+        machine = self.machine
+        sender = OWNER + sender if is_owner else sender
+        data = machine.codec.encode_command(command)
         require_proposable(data, sender)
         number, self._next = self._next, self._next + 1
         batch = SessionCommands("replica", number, number, (data,), sender=sender)
         _, _, (outcome,) = machine.apply(encode_session_commands(batch))
         self._raise_nondeterminism()
         try:
-            result = machine.decode_result(outcome, command)
+            result = machine.codec.decode_outcome(outcome, command)
         except CommandFailed as error:
             cause = self._errors[0] if self._errors else None
             self._errors.clear()
@@ -120,7 +122,7 @@ class Replica(Generic[S_co]):
         :raises QueryFailed: its result would change on the way
         :raises NondeterminismError: it has changed the state
         """
-        codec = self.machine.own.codec
+        codec = self.machine.codec
         received = codec.encode_query(query)[0]
         result = codec.run(received, self.state)
         self.check_unchanged()

@@ -128,7 +128,8 @@ class Window(Generic[T]):
     def click(self, label: str, *, near: str = "") -> None:
         """Click a button, a link, a checkbox, or anything with `on_click`."""
         path = self._usable(label, near)
-        element, kind = path[0], path[0].attributes.get("type")
+        element = path[0]
+        kind = path[0].attributes.get("type")
         self._fire(path, "click")
         if kind in {"checkbox", "radio"}:
             self._enter(path, kind == "radio" or not self._content(path))
@@ -252,7 +253,8 @@ class Window(Generic[T]):
         ]
         values: dict[str | float, Any] = {}
         for field in sorted(fields, key=lambda one: order.get(_identity(one), 0)):
-            attributes, content = field[0].attributes, self._content(field)
+            attributes = field[0].attributes
+            content = self._content(field)
             is_radio = attributes.get("type") == "radio"
             if attributes.get("required") and not is_radio and (content == "" or content is False):
                 return  # as a browser does
@@ -271,8 +273,9 @@ class Window(Generic[T]):
             self._fire(path[place : place + 1], "submit", values)
         except InvalidField as error:
             self.refusals.append(error.args[1])
-        for field in fields if len(self.refusals) == refused else ():
-            self._typed.pop(_identity(field), None)
+        if len(self.refusals) == refused:
+            for field in fields:
+                self._typed.pop(_identity(field), None)
 
 
 def _run(handler: Callable[[], object]) -> None:
@@ -280,7 +283,8 @@ def _run(handler: Callable[[], object]) -> None:
 
     async def call() -> None:
         try:
-            if inspect.isawaitable(result := handler()):
+            result = handler()
+            if inspect.isawaitable(result):
                 await result
         except (Refused, _Pending):
             pass  # A refusal is in `Window.refusals`.
@@ -334,7 +338,8 @@ def _text(node: Node, *, without: Iterable[str] = ()) -> str:
 
 
 def _label(path: _Path) -> str:
-    element, attributes = path[0], path[0].attributes
+    element = path[0]
+    attributes = path[0].attributes
     if "aria-label" in attributes:
         return str(attributes["aria-label"])
     if element.tag not in _FIELDS:
@@ -446,7 +451,7 @@ class _Room:
         return sorted(others.values(), key=lambda one: one.name.casefold())
 
     def propose(self, command: Any) -> Awaitable[Any]:
-        self._visit.replica.machine.encode_command(command)  # Validate it even while offline.
+        self._visit.replica.machine.codec.encode_command(command)  # Validate it even while offline.
         change = _Change(command)
         self.changes += (change,)
         return _Answer(error=_Pending()) if self.offline_copy else self.apply(change)
@@ -499,8 +504,9 @@ class _Room:
 
     def send_message(self, data: bytes, to: str | None = None) -> None:
         for room in self._others():
-            for callback in room._observers if to in {None, room.me.id} else ():  # noqa: SLF001  (of this class)
-                callback(self.me.id, data)
+            if to in {None, room.me.id}:
+                for callback in room._observers:  # noqa: SLF001  (of this class)
+                    callback(self.me.id, data)
 
     def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
         self._observers.append(callback)

@@ -9,12 +9,13 @@ from wraft.core._consensus.effects import Applied, ApplyFailed, Input, UpgradeOf
 from wraft.core._consensus.log import Snapshot
 from wraft.core._consensus.state import RaftState
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import Blocked, StateHealth, active_version
 from wraft.core._driver.pauses import Pauses
 from wraft.core._driver.proposals import Proposals
 from wraft.core._driver.remote_clients import RemoteClients
 from wraft.core._driver.throttle import SLOW_ENTRY_SECONDS, Throttle
 from wraft.core._journal.writer import ORDINARY_SECONDS, Compaction
-from wraft.core._state_machine.sessions import Outcome
+from wraft.core._state_machine.sessions import Outcome, decode_session_commands
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import (
     COMMAND,
@@ -33,10 +34,11 @@ from wraft.core.errors import MissingRelease, RaftError, StateFailed, Unsupporte
 class Applier(Struct, frozen=True):
     """Applies snapshots and committed entries, and delivers the results to their proposers.
 
-    If something cannot be applied, it sets ``StateMachine.error`` and ignores what follows.
+    If something cannot be applied, it sets ``StateHealth.blocked`` and ignores what follows.
     """
 
     machine: StateMachine
+    health: StateHealth
     proposals: Proposals
     queue: DurableQueue
     clients: RemoteClients
@@ -49,12 +51,11 @@ class Applier(Struct, frozen=True):
 
     def install(self, snapshot: Snapshot) -> None:
         """Replace the state, which may get this member past an entry that it could not apply."""
-        machine = self.machine
-        machine.error = machine.replay_error = None
-        machine.stuck_entry = machine.missing_release = 0
+        self.health.blocked = None
+        self.health.replay_error = None
         started = self.clock()
         try:
-            install(snapshot, machine)
+            install(snapshot, self.machine)
         except UnsupportedVersion as error:
             self._stop(0, str(error), error)
         else:
@@ -64,103 +65,111 @@ class Applier(Struct, frozen=True):
             self.clients.on_snapshot_installed()
             self._announce_release()
 
-    def apply(  # noqa: C901, PLR0912 - the hot path: no more calls
+    def apply(
         self, entries: Sequence[Entry], proposers: Mapping[Index, tuple[NodeId, RequestId]]
     ) -> None:
         """Apply entries. ``proposers`` is ``Output.resolved``."""
-        machine, clock = self.machine, self.clock
         remote: list[tuple[NodeId, Answer]] = []
         for entry in entries:
             try:
-                if entry.kind != COMMAND and entry.kind != SKIPPED:  # noqa: PLR1714 - builds no tuple
-                    _apply_configuration(entry, machine)
+                if entry.kind not in (COMMAND, SKIPPED):
+                    _apply_configuration(entry, self.machine)
                     self._announce_release()
                     continue
-                started = clock()
-                client, first, outcomes = _apply_commands(entry, machine)
+                started = self.clock()
+                client, first, outcomes = _apply_commands(entry, self.machine)
             except (UnsupportedVersion, StateFailed) as error:
-                self._stop(
-                    entry.index - 1, f"entry {entry.index} cannot be applied: {error}", error
-                )
-                machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
+                message = f"entry {entry.index} cannot be applied: {error}"
+                stuck_entry = entry.index if entry.kind == COMMAND else 0
+                self._stop(entry.index - 1, message, error, stuck_entry)
                 break
-            # In development each edit replays the log, which a snapshot would prevent.
-            if (seconds := clock() - started) > ORDINARY_SECONDS and not machine.releases.is_draft:
-                self.compaction.on_slow_entry(seconds, len(outcomes))
-                self.pauses.on_slow_entry(seconds - len(outcomes) * ORDINARY_SECONDS)
-            if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
-                self.throttle.on_applied(first, len(outcomes), seconds, started + seconds)
-                self.proposals.window = self.throttle.window
+            seconds = self.clock() - started
+            if seconds > ORDINARY_SECONDS or self.throttle.window:
+                self._record_duration(first, len(outcomes), started, seconds)
             if seconds > ORDINARY_SECONDS or entry is not entries[-1]:
-                machine.on_progress()
-            if client == self.proposals.client:
-                count = machine.sessions.command_count
-                if again := self.proposals.on_applied(first, outcomes, entry.data, count):
-                    self.put(again)
-            elif client in self.queue.clients:
-                self.queue.on_applied(first, outcomes, entry.data)
-            elif client in self.clients.connected:
-                count = machine.sessions.command_count
-                self.clients.on_applied(client, first, outcomes, entry.data, count)
-            elif entry.index in proposers:
+                self.machine.hooks.report_progress()
+            is_local = self._deliver(client, first, outcomes, entry.data)
+            if not is_local and entry.index in proposers:
                 origin, first = proposers[entry.index]
                 for request, outcome in enumerate(outcomes, first):
                     if outcome.status != EXPIRED:
                         remote.append((origin, Answer(request, outcome.status, outcome.data)))
-        if remote and not machine.replay_error:  # Otherwise proposers compute their own results.
+        if remote and not self.health.replay_error:  # Otherwise proposers compute the results.
             self.put(Applied(tuple(remote)))
+
+    def _record_duration(self, first: int, commands: int, started: float, seconds: float) -> None:
+        # In development each edit replays the log, which a snapshot would prevent.
+        if seconds > ORDINARY_SECONDS and not self.machine.programs.releases.is_draft:
+            self.compaction.on_slow_entry(seconds, commands)
+            self.pauses.on_slow_entry(seconds - commands * ORDINARY_SECONDS)
+        if seconds > SLOW_ENTRY_SECONDS or self.throttle.window:
+            self.throttle.on_applied(first, commands, seconds, started + seconds)
+            self.proposals.window = self.throttle.window
+
+    def _deliver(self, client: str, first: int, outcomes: list[Outcome], data: bytes) -> bool:
+        """Give outcomes to their client. Return False if it does not use this member."""
+        count = self.machine.sessions.command_count
+        if client == self.proposals.client:
+            if again := self.proposals.on_applied(first, outcomes, data, count):
+                self.put(again)
+        elif client in self.queue.clients:
+            self.queue.on_applied(first, outcomes, data)
+        elif client in self.clients.connected:
+            self.clients.on_applied(client, first, outcomes, data, count)
+        else:
+            return False
+        return True
 
     def prepare_switch(self, raft: RaftState) -> None:
         """While an earlier release is active, migrate a copy of the state and offer this member's.
 
         A process does so once, as a trial. If ``migrate`` fails, only this member stops.
         """
-        machine, old, new = self.machine, raft.configuration.release, self.machine.own.release
-        may_offer = old == machine.release and old != new and raft.code.upgrade != (old, new)
-        if machine.error is not None or (machine.is_lazy and not may_offer):
+        programs = self.machine.programs
+        old = raft.configuration.release
+        new = programs.own.release
+        may_offer = old == programs.release and old != new and raft.code.upgrade != (old, new)
+        if self.health.blocked or (programs.is_lazy and not may_offer):
             return
         try:
-            machine.update_state()
+            programs.update_own()
         except UnsupportedVersion as error:
             self._stop(raft.applied_index, str(error), error)
             return
         if may_offer and old and new:
             self.put(UpgradeOffered(old, new))
 
-    def _stop(self, applied: Index, message: str, error: RaftError) -> None:
-        self.machine.error = message
-        self.machine.missing_release = error.number if isinstance(error, MissingRelease) else 0
+    def _stop(self, applied: Index, message: str, error: RaftError, stuck_entry: Index = 0) -> None:
+        missing_release = error.number if isinstance(error, MissingRelease) else 0
+        self.health.blocked = Blocked(message, stuck_entry, missing_release)
         self.put(ApplyFailed(applied))
         self._announce_release()
 
     def _announce_release(self) -> None:
-        self.proposals.on_release(self.machine.active_version)
-        self.clients.on_release(self.machine.active_version)
+        version = active_version(self.machine, self.health)
+        self.proposals.on_release(version)
+        self.clients.on_release(version)
 
 
 def install(snapshot: Snapshot, machine: StateMachine) -> None:
     """:raises UnsupportedVersion: the snapshot cannot be read"""
     machine.restore(snapshot.data)
-    machine.quota_bytes = snapshot.configuration.quota_bytes
+    machine.quota.limit = snapshot.configuration.quota_bytes
 
 
 def apply_again(entries: Iterable[Entry], machine: StateMachine) -> None:
     """Reapply entries whose results the clients and observers have already received.
 
-    Call ``StateMachine.update_state`` afterwards.
+    Call ``Programs.update_own`` afterwards.
 
     :raises UnsupportedVersion, StateFailed: an entry cannot be applied
     """
-    observers = machine.on_applied, machine.on_failed
-    machine.on_applied = machine.on_failed = None
-    try:
+    with machine.hooks.replaced(on_applied=None, on_failed=None):
         for entry in entries:
             if entry.kind in (COMMAND, SKIPPED):
                 _apply_commands(entry, machine)
             else:
                 _apply_configuration(entry, machine)
-    finally:
-        machine.on_applied, machine.on_failed = observers
 
 
 def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachine:
@@ -169,33 +178,51 @@ def apply_to_copy(entries: Sequence[Entry], machine: StateMachine) -> StateMachi
     for count, entry in enumerate(entries):
         try:
             apply_again([entry], copy)
-            copy.update_state()
+            copy.programs.update_own()
         except (UnsupportedVersion, StateFailed):  # It may have been partly applied.
             return apply_to_copy(entries[:count], machine)
     return copy
 
 
 def _apply_commands(entry: Entry, machine: StateMachine) -> tuple[str, int, list[Outcome]]:
-    machine.applying[0] = entry.index
+    machine.hooks.applying[0] = entry.index
     try:
         return machine.apply(entry.data, entry.time / 1e6, skipped=entry.kind == SKIPPED)
     finally:
-        machine.applying[0] = 0
+        machine.hooks.applying[0] = 0
 
 
 def _apply_configuration(entry: Entry, machine: StateMachine) -> None:
     """Apply a configuration's release and quota, and any new generation."""
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
-        machine.use_release(configuration.release)
-        machine.quota_bytes = configuration.quota_bytes
+        machine.programs.switch_to(configuration.release)
+        machine.quota.limit = configuration.quota_bytes
         machine.timeline.cluster = configuration.cluster
         if begins_generation(entry.term):
             machine.on_forced(configuration.forced_at)
 
 
+def known_outcomes(data: bytes, machine: StateMachine, health: StateHealth) -> list[Outcome] | None:
+    """Return the outcomes of an entry's commands if all of them were already applied.
+
+    Otherwise the entry must go into the log, even if its session has expired, because the
+    proposer has to determine the outcome from its own log.
+
+    :raises UnsupportedVersion: this version cannot decode a command
+    """
+    batch = decode_session_commands(data)
+    known = machine.sessions.find_outcomes(batch)
+    outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
+    if len(outcomes) == len(batch.commands) and not health.replay_error:
+        return outcomes
+    if machine.programs.release is None and not health.missing_release:
+        machine.programs.decode_batch(batch)
+    return None
+
+
 def split_forwarded(
-    message: Forward, machine: StateMachine
+    message: Forward, machine: StateMachine, health: StateHealth
 ) -> tuple[Forward, list[Answer], dict[RequestId, UnsupportedVersion]]:
     """Split a peer's proposals into new ones, answers to duplicates, and errors.
 
@@ -206,7 +233,7 @@ def split_forwarded(
     errors = {}
     for proposal in message.proposals:
         try:
-            outcomes = machine.known_outcomes(proposal.data)
+            outcomes = known_outcomes(proposal.data, machine, health)
         except UnsupportedVersion as error:
             errors[proposal.request] = error
             continue

@@ -41,12 +41,13 @@ from wraft.core._consensus.log import Restored
 from wraft.core._consensus.membership.bootstrap import awaits_voters
 from wraft.core._consensus.raft import Raft
 from wraft.core._consensus.state import RaftState
-from wraft.core._driver.apply import Applier, split_forwarded
+from wraft.core._driver.apply import Applier, known_outcomes, split_forwarded
 from wraft.core._driver.audit import Audit
 from wraft.core._driver.corruption import CorruptionCheck
 from wraft.core._driver.datagrams import DatagramRouter
 from wraft.core._driver.dropped_messages import DroppedMessages
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.log_clock import LogClock
 from wraft.core._driver.operations import OperationDone, Operations
 from wraft.core._driver.outbox import Outbox
@@ -127,6 +128,7 @@ class Driver:
 
     Any method may run the pump, and so may invoke callbacks before it returns.
 
+    :param health: a new one, which ``queue`` also reads
     :param restored: the contents of the journal, from which ``raft`` was created
     :param storage: the member's storage, after ``load``
     :param send: ``Transport.send``
@@ -168,6 +170,7 @@ class Driver:
         "durable_snapshot_index",
         "error",
         "error_type",
+        "health",
         "is_routine",
         "machine",
         "operations",
@@ -186,6 +189,7 @@ class Driver:
         proposals: Proposals,
         queue: DurableQueue,
         *,
+        health: StateHealth,
         restored: Restored,
         storage: LoadedStorage,
         send: Callable[[NodeId, bytes], bool],
@@ -209,13 +213,13 @@ class Driver:
         self.clock = clock
         self._config = config
         self.machine = machine
-        machine.is_lazy = not config.switch_immediately
-        raft.code.release = machine.own.release
+        self.health = health
+        raft.code.release = machine.programs.own.release
         self._proposals = proposals
         self._queue = queue
         self.clients = RemoteClients()
-        self._log_clock = LogClock(config, raft, machine, wall_clock)
-        self.quota = QuotaAlarm(raft, machine)
+        self._log_clock = LogClock(config, raft, machine, health, wall_clock)
+        self.quota = QuotaAlarm(raft, machine.quota)
         self._journal = JournalWriter(config, restored, storage)
         self._compaction = self._journal.compaction
         self._reads = PendingReads(
@@ -229,6 +233,7 @@ class Driver:
         self._on_pause_allowance: Callable[[float], None] = lambda _: None
         self._applier = Applier(
             machine,
+            health,
             proposals,
             queue,
             self.clients,
@@ -238,15 +243,16 @@ class Driver:
             clock,
             self._enqueue,
         )
-        machine.on_progress = self._keep_alive
+        machine.hooks.on_progress = self._keep_alive
         self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
         self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_direct)
-        self.state_copies = StateCopies(raft, machine, self._outbox.transmit_direct, clock)
+        self.state_copies = StateCopies(raft, machine, health, self._outbox.transmit_direct, clock)
         self.corruption = CorruptionCheck(
             raft,
             machine,
+            health,
             self.state_copies,
             self._pauses,
             transmit=self._outbox.transmit_direct,
@@ -286,11 +292,6 @@ class Driver:
         return self._log_clock.stamp(self.clock()) / 1e6
 
     @property
-    def state_error(self) -> str | None:
-        """Why this member has stopped applying entries, or how its replay differed; or None."""
-        return self.machine.error or self.machine.replay_error
-
-    @property
     def compaction_error(self) -> str | None:
         """Why this member takes no snapshots, or None."""
         return self.machine.unstorable or self._compaction.error
@@ -303,7 +304,7 @@ class Driver:
         :raises Overloaded, TooLarge, Stopped, StateFailed: nothing was proposed, and ``done`` is
             not called
         """
-        if self.error is not None or self.machine.replay_error:
+        if self.error is not None or self.health.replay_error:
             self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
@@ -329,7 +330,8 @@ class Driver:
         self._require_serving()
         if len(self._inbox) >= MAX_PENDING:
             raise Overloaded("inputs", MAX_PENDING)
-        proposals, now = self._proposals, self.clock()
+        proposals = self._proposals
+        now = self.clock()
         requests = proposals.add_many(commands, now, timeout, done, sender=sender)
         if proposals.is_ready():
             self._pump()
@@ -350,7 +352,7 @@ class Driver:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
         try:
-            outcomes = self.machine.known_outcomes(batch.data)
+            outcomes = known_outcomes(batch.data, self.machine, self.health)
         except UnsupportedVersion as error:
             client.on_answers([_refuse_unreadable(batch.request, error)])
             return
@@ -386,7 +388,7 @@ class Driver:
         """
         if self.error is not None:
             raise Stopped(f"this member takes no reads: {self.error}")
-        if reason := self.machine.error or self.machine.replay_error or self.corruption.refusal:
+        if reason := self.health.error or self.corruption.refusal:
             raise StateFailed(reason)
         now = self.clock()
         read = self._reads.add(done, now, timeout)
@@ -403,8 +405,9 @@ class Driver:
     def request_snapshot(self, *, accept_replay: bool = False) -> None:
         """Compact the journal as soon as possible. See ``Admin.take_snapshot``."""
         if accept_replay:
-            self.machine.replay_error = None
-        self.raft.wants_snapshot, self.is_routine = True, False
+            self.health.replay_error = None
+        self.raft.wants_snapshot = True
+        self.is_routine = False
         self.tick()
 
     def snapshot_of_state(self) -> bytes:
@@ -412,8 +415,8 @@ class Driver:
 
         :raises StateFailed: the state lacks entries, or cannot be saved
         """
-        if self.state_error is not None:
-            raise StateFailed(self.state_error)
+        if self.health.error is not None:
+            raise StateFailed(self.health.error)
         try:
             return self.machine.snapshot()
         except Exception as error:  # `State.snapshot` is the user's code.
@@ -421,7 +424,7 @@ class Driver:
 
     def export_json(self) -> bytes:
         """See ``Admin.export_json``."""
-        state = self.machine.program.state if self.machine.is_lazy else self.machine.state
+        state = self.machine.programs.readable.state
         try:
             return export_json(state)
         except Exception as error:  # The user's values.
@@ -436,8 +439,8 @@ class Driver:
 
     def _require_serving(self) -> None:
         self.require_running()
-        if self.machine.replay_error:  # The results would come from a state that may be wrong.
-            raise StateFailed(self.machine.replay_error)
+        if self.health.replay_error:  # The results would come from a state that may be wrong.
+            raise StateFailed(self.health.replay_error)
 
     def add_advice(self, error: RaftError) -> RaftError:
         """Return this error, with advice if the cluster is closed or has not started yet."""
@@ -570,7 +573,7 @@ class Driver:
 
     def _answer_duplicates(self, peer: NodeId, message: Forward) -> Forward:
         """Return the proposals that have not been applied yet, and answer the others."""
-        new, answers, errors = split_forwarded(message, self.machine)
+        new, answers, errors = split_forwarded(message, self.machine, self.health)
         for request, error in errors.items():
             self._drop(peer, error)
             if self.raft.role is Role.LEADER:
@@ -636,7 +639,8 @@ class Driver:
         """
         if self.error is not None:
             return
-        self.error, self.is_routine = str(error), False
+        self.error = str(error)
+        self.is_routine = False
         self.error_type = type(error).__name__
         self.deadline = inf
         self._inbox.clear()
@@ -698,20 +702,21 @@ class Driver:
         """Whether an unusual condition persists that every step must check."""
         return bool(
             self._asked_leader is None
-            or self.machine.error is not None
+            or self.health.blocked is not None
             or self.raft.wants_snapshot
             or self.raft.configuration_index != self.audit.index
             or self.corruption.copy is not None
             or self.peer_headers.other_clusters
         )
 
-    def _run_steps(self, *, tick: bool) -> None:  # noqa: C901, PLR0912 - the hot path
+    def _run_steps(self, *, tick: bool) -> None:
         now = self._now = self.clock()
         if now >= self._timers.deadline:
             self.is_routine = False
             self._timers.run(now, self._enqueue)
             now = self._now = max(now, self.raft.now)  # A digest may have kept this member busy.
-        proposals, steps = self._proposals, 0
+        proposals = self._proposals
+        steps = 0
         while self.error is None:  # A callback may halt the member.
             inputs = self._inbox
             if self._reads.is_ready:
@@ -727,22 +732,25 @@ class Driver:
                     return
             steps += 1
             self._inbox = []
-            # A member that applies nothing would never open the window again.
-            if self.throttle.window and self.raft.leader and self.machine.error is None:
-                inputs = self.throttle.admit(inputs, now)
-                if self.error is not None:
-                    return  # type: ignore[unreachable]  # Rejections run callbacks too.
-            if self._unreported_write:
-                inputs.insert(0, Persisted(self._unreported_write))
-                self._unreported_write = 0
-            out = self.raft.step(now, inputs, self._log_clock.stamp(now))
-            self.deadline = out.deadline
-            if self.raft.is_routine and self.is_routine:
-                self._carry_out(out)
-            else:
-                self._carry_out_changes(out)
-                if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
-                    self._keep_alive()
+            self._step(inputs, now)
+
+    def _step(self, inputs: list[Input], now: float) -> None:
+        # A member that applies nothing would never open the window again.
+        if self.throttle.window and self.raft.leader and self.health.blocked is None:
+            inputs = self.throttle.admit(inputs, now)
+            if self.error is not None:
+                return  # Rejections run callbacks too.
+        if self._unreported_write:
+            inputs.insert(0, Persisted(self._unreported_write))
+            self._unreported_write = 0
+        out = self.raft.step(now, inputs, self._log_clock.stamp(now))
+        self.deadline = out.deadline
+        if self.raft.is_routine and self.is_routine:
+            self._carry_out(out)
+        else:
+            self._carry_out_changes(out)
+            if type(out.write) is Checkpoint:  # Encoding it can take as long as the snapshot.
+                self._keep_alive()
 
     def _on_rejected(self, answers: list[Answer]) -> None:
         self._proposals.on_answers(answers)
@@ -750,7 +758,8 @@ class Driver:
 
     def _carry_out_changes(self, out: Output) -> None:
         """Execute the output of a step in which anything may have changed."""
-        raft, self.is_routine = self.raft, False
+        raft = self.raft
+        self.is_routine = False
         earlier, self._asked_leader = self._asked_leader, (raft.leader, raft.term)
         has_new_leader = earlier != self._asked_leader
         if self.peer_headers.update():
@@ -774,8 +783,8 @@ class Driver:
             self.dropped.add_incompatible(peer, message)
         if has_new_leader:
             self._ask_new_leader()
-        if self.machine.error is not None:
-            self._fail_stuck_proposals(self.machine.error)
+        if self.health.blocked is not None:
+            self._fail_stuck_proposals(self.health.blocked.message)
         if raft.removed:
             self._halt_removed()
 
@@ -819,25 +828,27 @@ class Driver:
             self._inbox += self._queue.take(self._now, self.raft)
 
     def _apply(self, out: Output) -> None:
-        machine, corruption, entries = self.machine, self.corruption, out.apply
+        programs = self.machine.programs
+        corruption = self.corruption
+        entries = out.apply
         if out.install is not None:
             self._applier.install(out.install)
             corruption.on_installed()
             self._keep_alive()
         if 0 < corruption.stop_at <= self.raft.applied_index:
             entries = self._apply_until_digest(out)
-        if machine.error is None:
+        if self.health.blocked is None:
             self._applier.apply(entries, out.resolved)
-        if machine.program is not machine.own:
+        if programs.active is not programs.own:
             self._applier.prepare_switch(self.raft)
-        if machine.error is not None:
-            self._on_state_failed(machine.error)
+        if self.health.blocked is not None:
+            self._on_state_failed(self.health.blocked.message)
         self._log_clock.on_applied(self._now)
         corruption.on_change(self._now)
         is_due = self.raft.wants_snapshot or self._compaction.is_due(self.raft.applied_index)
         if is_due and self.error is None:
             self._take_snapshot()
-        if machine.program.sized is not None:
+        if programs.active.sized is not None:
             self.quota.check()
 
     def _allow_pauses(self, seconds: int) -> None:
@@ -848,7 +859,7 @@ class Driver:
     def _keep_alive(self) -> None:
         if self.error is not None:  # The state of a stopped member can still be checked or copied.
             return
-        self.machine.applying[1] += 1
+        self.machine.hooks.applying[1] += 1
         now = self.clock()
         if now >= self.raft.now + self._config.heartbeat_interval:
             self._outbox.send_when_durable(busy.keep_alive(self.raft, now))
@@ -857,10 +868,11 @@ class Driver:
         """Apply up to the entry whose digest is needed, and return the rest."""
         index = self.corruption.stop_at
         count = len(out.apply) - (self.raft.applied_index - index)
-        self.corruption.stop_at, self.is_routine = 0, False
+        self.corruption.stop_at = 0
+        self.is_routine = False
         if count < (1 if out.install is None else 0):
             return out.apply
-        if self.machine.error is None:
+        if self.health.blocked is None:
             self._applier.apply(out.apply[:count], out.resolved)
         self.corruption.on_reached(index)
         return out.apply[count:]
@@ -874,7 +886,8 @@ class Driver:
         )
         self._reads.fail_all(lambda: StateFailed(error))
         # The leader must now send the results of pending proposals.
-        self._asked_leader, self.is_routine = None, False
+        self._asked_leader = None
+        self.is_routine = False
 
     def _fail_stuck_proposals(self, error: str) -> None:
         """If no voter can apply the log, there will be no leader until an operator intervenes."""
@@ -907,12 +920,13 @@ class Driver:
     def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Pass the algorithm a snapshot of the state at its applied index."""
         self.raft.wants_snapshot = False
-        if self.state_error or self.corruption.refusal:
+        if self.health.error or self.corruption.refusal:
             return  # The state may be wrong, so it must not replace the log.
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
-        started, is_slow = self.clock(), self._compaction.is_slow
+        started = self.clock()
+        is_slow = self._compaction.is_slow
         data = self._compaction.take_snapshot(self.machine)
         self._keep_alive()
         seconds = self._compaction.snapshot_seconds = self.clock() - started

@@ -37,6 +37,7 @@ from msgspec.structs import replace
 from wraft.core._config import MAX_PENDING, Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
+from wraft.core._driver.health import StateHealth, active_version
 from wraft.core._driver.proposals import max_batch_bytes, require_proposable
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine.failures import command_failure
@@ -129,6 +130,7 @@ class DurableQueue(Timed):
         self,
         storage: QueueStorage,
         machine: StateMachine,
+        health: StateHealth,
         config: Config,
         *,
         client: str,
@@ -141,6 +143,8 @@ class DurableQueue(Timed):
         """All commands in order, by their keys in the storage."""
         self._storage = storage
         self._machine = machine
+        self._own = machine.programs.own
+        self._health = health
         self._config = config
         self._client = client
         self._sender = sender
@@ -168,12 +172,12 @@ class DurableQueue(Timed):
             self.clients.add(record.client)
 
     def _read(self, key: int, record: _Record) -> QueuedCommand:
-        converter = self._machine.own.converter
+        converter = self._own.converter
         if record.version > converter.version:
             raise UnsupportedVersion(f"it needs release {record.version}")
         data = converter.convert(record.command, record.version)
         try:
-            return QueuedCommand(key, record, self._machine.decode_command(data))
+            return QueuedCommand(key, record, self._own.decode_command(data))
         except UnsupportedVersion:
             return QueuedCommand(key, record, _decode_plain(record.command), obsolete=True)
 
@@ -185,13 +189,13 @@ class DurableQueue(Timed):
         :param sender: the sender, if it is not this member
         :raises Overloaded, TooLarge, StorageFailed, TypeError: the command was not added
         """
-        data = self._machine.encode_command(command)
+        data = self._machine.codec.encode_command(command)
         version = self._version_for(data)
         record = _Record(self._client, self._next_sequence, data, version, sender=sender)
         require_proposable(data, sender or self._sender)
         if len(self.commands) >= MAX_PENDING:
             raise Overloaded("queued commands", MAX_PENDING)
-        item = QueuedCommand(self._next_key, record, self._machine.decode_command(data))
+        item = QueuedCommand(self._next_key, record, self._own.decode_command(data))
         item.done = done
         try:
             self._storage[item.key] = _encode(record)
@@ -211,11 +215,11 @@ class DurableQueue(Timed):
 
     def take(self, now: float, raft: Raft) -> list[Proposed]:
         """Return the next batch, if none is in flight and a majority was recently reachable."""
-        if self._machine.error is not None:
+        if self._health.blocked is not None:
             return []
-        active = self._machine.active_version
-        is_ahead = active < self._machine.own.converter.version
-        if is_ahead and self._config.switch_immediately:
+        active = active_version(self._machine, self._health)
+        is_ahead = active < self._own.version
+        if is_ahead and self._config.is_page:
             return []  # This member's code has shown the commands, and is about to take over.
         while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
             if batch[0].record.version > active:
@@ -269,8 +273,9 @@ class DurableQueue(Timed):
 
     def _version_for(self, command: bytes) -> int:
         """Prefer the cluster's version, in which a command need not wait for a switch."""
-        converter, active = self._machine.own.converter, self._machine.active_version
-        is_waiting = active < converter.version and not self._config.switch_immediately
+        converter = self._own.converter
+        active = active_version(self._machine, self._health)
+        is_waiting = active < converter.version and not self._config.is_page
         if not is_waiting or not converter.are_unchanged_since(active, [command]):
             return converter.version
         # After a rollback, it must not overtake a command that the earlier program cannot read.
@@ -320,8 +325,10 @@ class DurableQueue(Timed):
 
     def _find_applied(self) -> list[tuple[QueuedCommand, Outcome]]:
         """Return the pending commands that the state includes, unless a batch is in flight."""
+        if self._proposed is not None:
+            return []
         found = []
-        for item in self.commands.values() if self._proposed is None else ():
+        for item in self.commands.values():
             if item.error is None:
                 if (outcome := item.outcome_in(self._machine.sessions)) is None:
                     break
@@ -367,7 +374,7 @@ class DurableQueue(Timed):
         if item.is_obsolete:
             return OutcomeUnknown("applied, but by an earlier version of the program"), None
         try:
-            return self._machine.decode_result(outcome, item.command), None
+            return self._machine.codec.decode_outcome(outcome, item.command), None
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the result of a queued command cannot be read")
             return OutcomeUnknown(f"applied, but its result cannot be read: {error}"), None

@@ -19,6 +19,7 @@ from wraft.core._config import Config
 from wraft.core._consensus.effects import Proposed
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.countdowns import MAX_EXPIRED, Countdowns
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine.sessions import encode_timer_entry
 from wraft.core._state_machine.state_machine import StateMachine
@@ -47,11 +48,13 @@ class LogClock(Timed):
         config: Config,
         raft: Raft,
         machine: StateMachine,
+        health: StateHealth,
         wall_clock: Callable[[], float],
     ) -> None:
         self._config = config
         self._raft = raft
         self._machine = machine
+        self._health = health
         self._wall_clock = wall_clock
         self._latest = 0.0
         """The latest applied timestamp, in seconds. ``_latest_at`` is when this member saw it."""
@@ -72,7 +75,8 @@ class LogClock(Timed):
         """Catch up with the state's time and timers."""
         timeline = self._machine.timeline
         if timeline.now > self._extrapolate(now):
-            self._latest, self._latest_at = timeline.now, now
+            self._latest = timeline.now
+            self._latest_at = now
         self.deadline = inf
         if not timeline.timers or self._raft.role is not LEADER:
             return
@@ -87,7 +91,7 @@ class LogClock(Timed):
         if now < self.deadline:
             return []
         self.deadline = inf
-        if self._raft.role is not LEADER or self._machine.error is not None:
+        if self._raft.role is not LEADER or self._health.blocked is not None:
             return []  # Reset when a new leader applies its first entry.
         self._measure(now)
         if wait := self._wait(now):
@@ -99,7 +103,8 @@ class LogClock(Timed):
 
     def _measure(self, now: float) -> None:
         if self._term != self._raft.term:
-            self._term, self._countdowns = self._raft.term, Countdowns()
+            self._term = self._raft.term
+            self._countdowns = Countdowns()
         # After a longer gap this member was paused, so nobody could renew a lease.
         self._measured += min(now - self._measured_at, self._config.election_timeout)
         self._measured_at = now
@@ -113,7 +118,8 @@ class LogClock(Timed):
         return 0.0 if left <= 0 else min(left + 0.001, _MAX_WAIT)
 
     def _seconds(self, now: float) -> float:
-        seconds, wall = self._extrapolate(now), self._wall_clock()
+        seconds = self._extrapolate(now)
+        wall = self._wall_clock()
         # Ignore a wall clock that is negative, infinite or NaN.
         return wall if seconds < wall < MAX_TIME / 1e6 else seconds
 

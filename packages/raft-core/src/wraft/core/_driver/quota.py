@@ -1,6 +1,6 @@
 """Tracks how much of its quota the state uses, and warns before it is full.
 
-Each member raises its own alarm, whereas all refuse the same commands; see ``StateMachine``.
+Each member raises its own alarm, whereas all refuse the same commands; see ``Quota``.
 """
 
 import logging
@@ -9,7 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from wraft.core._consensus.raft import Raft
-from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.quota import Quota
 from wraft.core._types import format_bytes
 
 _log = logging.getLogger("wraft.core")
@@ -44,35 +44,42 @@ class QuotaUsage(Struct, frozen=True):
 class QuotaAlarm:
     """Watches the size of one member's state."""
 
-    def __init__(self, raft: Raft, machine: StateMachine) -> None:
+    def __init__(self, raft: Raft, quota: Quota) -> None:
         self._raft = raft
-        self._machine = machine
+        self._quota = quota
         self._logged = 0.0
         """The threshold that was last logged: 0, ``ALARM`` or 1."""
 
     def usage(self) -> QuotaUsage:
-        size, quota = self._size(), self._machine.quota_bytes
-        return QuotaUsage(size, quota, size >= quota * ALARM, self._machine.is_full())
+        size = self._size()
+        limit = self._quota.limit
+        return QuotaUsage(size, limit, size >= limit * ALARM, self._quota.is_full())
 
     def check(self) -> None:
         """Warn if the state has passed a threshold. Call this after entries were applied."""
-        share = self._size() / (self._machine.quota_bytes or 1)
+        share = self._size() / (self._quota.limit or 1)
         if share < ALARM and not self._logged:
             return
-        reached = 1.0 if share >= 1 else ALARM if share >= ALARM else 0.0
+        if share >= 1:
+            reached = 1.0
+        elif share >= ALARM:
+            reached = ALARM
+        else:
+            reached = 0.0
         if reached > self._logged:
             level = logging.ERROR if share >= 1 else logging.WARNING
             message = "member %s: the state uses %s. Delete data, or raise the quota"
         elif share < self._logged * _REPEAT_BELOW:
-            level, message = logging.INFO, "member %s: the state now uses only %s"
+            level = logging.INFO
+            message = "member %s: the state now uses only %s"
         else:
             return
         self._logged = reached
         _log.log(level, message, self._raft.node_id, self.usage())
 
     def _size(self) -> int:
-        machine, snapshot = self._machine, self._raft.snapshot
-        counted = machine.counted_size()
+        snapshot = self._raft.snapshot
+        counted = self._quota.counted_size()
         if counted is None:
             return 0 if snapshot is None else len(snapshot.data)
         return counted

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from wraft.core._config import MAX_PROPOSAL_BYTES
 from wraft.core._consensus.configuration import Configuration
 from wraft.core._consensus.state import RaftState
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.timer_queue import Timed
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core._types import MAX_METADATA_BYTES, Index, NodeId
@@ -71,11 +72,13 @@ class StateCopies(Timed):
         self,
         raft: RaftState,
         machine: StateMachine,
+        health: StateHealth,
         transmit: Callable[[NodeId, StateRequest | StateChunk], None],
         clock: Callable[[], float],
     ) -> None:
         self._raft = raft
         self._machine = machine
+        self._health = health
         self._transmit = transmit
         self._clock = clock
         self._sending: dict[NodeId, StateChunk] = {}
@@ -166,9 +169,10 @@ class StateCopies(Timed):
         self._transmit(peer, replace(whole, offset=request.offset, data=data, metadata=metadata))
 
     def _make_copy(self, request: StateRequest) -> StateChunk:
-        index, machine = self._raft.applied_index, self._machine
+        index = self._raft.applied_index
+        machine = self._machine
         # After an error, the state may contain a partly applied entry.
-        if index > request.newer_than and not (machine.error or machine.replay_error):
+        if index > request.newer_than and not self._health.error:
             try:
                 data = machine.snapshot()
             except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it

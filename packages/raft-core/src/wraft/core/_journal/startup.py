@@ -61,7 +61,8 @@ async def open_journal(
     :raises StorageFailed: the storage rejected a record
     """
     restored = restore(await storage.load(), node_id)
-    if are_other_apps(stored := latest_configuration(restored).app, app):
+    stored = latest_configuration(restored).app
+    if are_other_apps(stored, app):
         raise wrong_app("the stored data", stored, app)
     drop_torn_record(storage, restored)
     if restored.incarnation.superseded:
@@ -102,12 +103,13 @@ async def prepare_bootstrap(storage: Storage, node_id: NodeId, contents: Content
     try:
         machine = StateMachine(contents.state)
         machine.timeline = contents.timeline
-        machine.use_release(machine.own.release)
+        programs = machine.programs
+        programs.switch_to(programs.own.release)
         first = Configuration(
             (node_id,),
             cluster=token_hex(8),
-            app=machine.app,
-            release=machine.release,
+            app=programs.releases.app,
+            release=programs.release,
             metadata=tuple(sorted(one for one in contents.metadata.items() if one[0] != CLOSED)),
         )
         await begin_with_snapshot(storage, node_id, first, machine.snapshot())
@@ -130,7 +132,8 @@ async def begin_with_snapshot(
         drop_torn_record(storage, restored)
         if not restored.sequence:
             await append_and_wait(storage, first_record(node_id))
-        sequence, incarnation = max(restored.sequence, 1), Incarnation(configuration_index=1)
+        sequence = max(restored.sequence, 1)
+        incarnation = Incarnation(configuration_index=1)
         record = synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation)
         await append_and_wait(storage, record)
         checkpoint = Checkpoint(
@@ -182,7 +185,8 @@ async def record_start(storage: Storage, restored: Restored, nonce: str) -> Stor
     except StorageFailed as error:
         restored.incarnation = replace(before, recovering=False)
         return error
-    restored.incarnation, restored.sequence = incarnation, sequence
+    restored.incarnation = incarnation
+    restored.sequence = sequence
     restored.record_bytes += len(record)
     return None
 

@@ -8,7 +8,7 @@ from wraft.core._checks import check_type
 from wraft.core._consensus.extensions.lagging import lagging_members
 from wraft.core._consensus.extensions.releases import outdated_members
 from wraft.core._driver.driver import Driver
-from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._state_machine.hooks import Hooks
 from wraft.core._types import Index, NodeId
 from wraft.core.events import Changes, Event
 from wraft.core.status import Status, status_of_member
@@ -25,10 +25,10 @@ class Notifications:
     observer are logged.
     """
 
-    def __init__(self, machine: StateMachine) -> None:
+    def __init__(self, hooks: Hooks) -> None:
         self.is_active = False
         """Whether to call ``notify`` after each run of the pump."""
-        self._machine = machine
+        self._hooks = hooks
         self._applied: Observers[[Any, Any]] = Observers()
         self._state: Observers[[]] = Observers()
         self._status: Observers[[Status]] = Observers()
@@ -47,7 +47,7 @@ class Notifications:
         driver.datagrams.on_datagram = self._messages.call
 
     def observe_applied(self, callback: Callable[[Any, Any], None]) -> Callable[[], None]:
-        self._machine.on_applied = self._applied.call
+        self._hooks.on_applied = self._applied.call
         return self._applied.add(callback)
 
     def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
@@ -105,7 +105,7 @@ class Notifications:
             driver.error,
             tuple(driver.dropped.incompatible),
             tuple(driver.peer_headers.other_clusters),
-            driver.state_error,
+            driver.health.error,
             driver.machine.unstorable,
             driver.corruption.corrupt_members,
             outdated_members(raft),

@@ -48,7 +48,8 @@ class Copy:
     """
 
     def __init__(self, folder: Path, home: str) -> None:
-        self.folder, self.package = folder, f"{home}.{RELEASES}.{folder.name}"
+        self.folder = folder
+        self.package = f"{home}.{RELEASES}.{folder.name}"
         spec = spec_from_file_location(self.package, min(folder.glob("__init__.py*")))
         if spec is None or spec.loader is None:
             raise InvalidState(f"{folder} lacks __init__.py: restore it from version control")
@@ -81,7 +82,8 @@ class Releases:
         self.code: Code | None = None
         """The running code, if it has source."""
         is_copy = f".{RELEASES}." in kind.__module__
-        if not is_copy and (sources := sources_of(kind)):
+        sources = None if is_copy else sources_of(kind)
+        if sources:
             copies = copies_in(sources.folder / RELEASES, sources.home)
             self.copies = {one: copy for one, copy in copies.items() if copy.app == self.app}
             if self.copies:
@@ -109,7 +111,10 @@ class Releases:
 
     def make_draft(self) -> None:
         """Neither pin nor verify the code, because it is being edited in ``wraft web dev``."""
-        self.is_draft, self.own, self.usable, self.number = True, None, (), self.next_number
+        self.is_draft = True
+        self.own = None
+        self.usable = ()
+        self.number = self.next_number
 
     def explain_missing(self, release: Release) -> str:
         """Explain why a release is not usable, and what to do about it."""

@@ -29,6 +29,7 @@ class SpareCopy:
     The mirror cannot serve as that copy, because a program may have changed it.
 
     :param apply: applies a command to ``spare``
+    :param on_shared: see ``repair``
     """
 
     def __init__(
@@ -37,11 +38,12 @@ class SpareCopy:
         spare: State,
         apply: Callable[[Any, Context], object],
         commands: CommandDecoder[Any],
+        *,
         on_progress: Callable[[], None],
+        on_shared: Callable[[], None],
     ) -> None:
         self.spare = spare
-        self.on_shared: Callable[[], None] = lambda: None
-        """See ``repair``."""
+        self._on_shared = on_shared
         self._state = state
         self._apply = apply
         self._commands = commands
@@ -62,7 +64,7 @@ class SpareCopy:
 
     def record_change(self, _redo: Callable[[], object] | None = None) -> None:
         """Keep any other change."""
-        repair(self.spare, self._state, self._on_progress, self.on_shared)
+        repair(self.spare, self._state, self._on_progress, self._on_shared)
 
     def roll_back(self) -> None:
         """Undo all changes that were not recorded.
@@ -70,7 +72,7 @@ class SpareCopy:
         :raises StateFailed: the state is now unknown
         """
         try:
-            repair(self._state, self.spare, self._on_progress, self.on_shared)
+            repair(self._state, self.spare, self._on_progress, self._on_shared)
         except Exception as error:
             raise StateFailed(
                 f"a failed command could not be rolled back ({error!r}): the State cannot be copied"
@@ -91,7 +93,9 @@ class RedoLog:
         serializer: Serializer,
         apply: Callable[[Any, Context], object],
         commands: CommandDecoder[Any],
+        on_progress: Callable[[], None],
     ) -> None:
+        self._on_progress = on_progress
         self._serializer = serializer
         self._apply = apply
         self._commands = commands
@@ -131,7 +135,7 @@ class RedoLog:
         try:
             self._serializer.load(self._saved)
             for redo in self._changes:
-                self._serializer.on_progress()
+                self._on_progress()
                 redo()
         except Exception as error:
             raise StateFailed(

@@ -190,7 +190,8 @@ class SimulatedCluster:
         self.trace("send", keeper.node_id, to, reply)
         if isinstance(reply, FetchReply):
             self.counts["fetched entries"] += len(reply.entries)
-            self.counts["fetched chunks"] += reply.chunk is not None
+            if reply.chunk is not None:
+                self.counts["fetched chunks"] += 1
         commit_index = keeper.storage.state.commit_index
         self.check(self.invariants.answered, keeper.durable, commit_index, to, reply)
 
@@ -198,7 +199,8 @@ class SimulatedCluster:
 
     def _add_member(self, returning: NodeId | None = None) -> SimulatedMember:
         """Add a stopped member whose journal contains only its id."""
-        profile, number = self.profile, len(self.members)
+        profile = self.profile
+        number = len(self.members)
         name = ascii_lowercase[number] if returning is None else name_of(returning)
         if profile.lose_storage_every or profile.clone_every:
             name = f"{name}-{number:08x}"
@@ -232,7 +234,8 @@ class SimulatedCluster:
         return member
 
     def _new_storage(self, name: NodeId, rng: Random) -> SimulatedStorage:
-        profile, crash_rng = self.profile, Random(rng.random())
+        profile = self.profile
+        crash_rng = Random(rng.random())
         may_tear = rng.random() < profile.torn_writes
         storage = SimulatedStorage(name, self.schedule, crash_rng, may_tear=may_tear)
         if rng.random() < profile.asynchronous_storage:
@@ -328,7 +331,8 @@ class SimulatedCluster:
 
     def jump_clock(self, name: NodeId, seconds: float) -> None:
         """Move a member's clock forwards."""
-        member, timer = self.members[name], self._timers[name]
+        member = self.members[name]
+        timer = self._timers[name]
         member.clock.jump(seconds)
         timer.time = inf
         if member.running and not member.paused:
@@ -420,9 +424,12 @@ class SimulatedCluster:
         return sent
 
     def _check_verdict(self, verdict: DigestVerdict) -> None:
-        self.counts["states agreed"] += len(verdict.right) > 1
-        self.counts["states differed"] += bool(verdict.corrupt or verdict.tied)
-        self.counts["nobody was right"] += bool(verdict.tied)
+        if len(verdict.right) > 1:
+            self.counts["states agreed"] += 1
+        if verdict.corrupt or verdict.tied:
+            self.counts["states differed"] += 1
+        if verdict.tied:
+            self.counts["nobody was right"] += 1
         if (verdict.corrupt or verdict.tied) and not self.corrupted:
             violation = InvariantViolated("no false alarm", f"nobody is corrupt, but {verdict}")
             self.violation = self.violation or violation
@@ -443,35 +450,45 @@ class SimulatedCluster:
         if driver is not None and driver.corruption.comparison().replay_differs:
             self.counts["replay differed"] += 1
             if name not in self.corrupted:
-                violation = InvariantViolated("no false alarm", f"{name}: {driver.state_error}")
+                violation = InvariantViolated("no false alarm", f"{name}: {driver.health.error}")
                 self.violation = self.violation or violation
 
     def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
         if self.profile.changes_programs:
-            self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
+            if any(isinstance(item, ApplyFailed) for item in inputs):
+                self.counts["outdated member"] += 1
             if raft.role is Role.LEADER and not raft.code.can_apply:
                 self.counts["steps of outdated leaders"] += 1
         if output.role is Role.LEADER:
             self.counts["leaders"] += 1
             if raft.configuration.keepers:
-                self.counts["joint leaders"] += raft.configuration.is_joint
-                is_member = raft.node_id in raft.configuration.members
-                self.counts["non-members that lead"] += not is_member
-                self.counts["recovering leaders"] += raft.amnesia.recovering
-                self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
-        self.counts["steps of idle leaders"] += raft.idleness.is_idle and raft.role is Role.LEADER
+                self._count_kept_leader(raft)
+        if raft.idleness.is_idle and raft.role is Role.LEADER:
+            self.counts["steps of idle leaders"] += 1
         if output.configuration is not None and raft.role is Role.LEADER:
             # Clients remove members, or choose their roles.
-            exchanged = set(output.configuration.demoted) - {*output.configuration.chosen}
+            exchanged = set(output.configuration.demoted) - set(output.configuration.chosen)
             self.counts["exchanged voters"] += len(exchanged)
         if output.install is not None:
             # A member also installs its own snapshot when it starts.
             from_leader = any(isinstance(item, Received | Persisted) for item in inputs)
-            self.counts["snapshots installed"] += from_leader
+            if from_leader:
+                self.counts["snapshots installed"] += 1
+
+    def _count_kept_leader(self, raft: Raft) -> None:
+        if raft.configuration.is_joint:
+            self.counts["joint leaders"] += 1
+        if raft.node_id not in raft.configuration.members:
+            self.counts["non-members that lead"] += 1
+        if raft.amnesia.recovering:
+            self.counts["recovering leaders"] += 1
+        if self.members[raft.node_id].undetected_clone:
+            self.counts["clones that lead"] += 1
 
     def applied(self, name: NodeId, command: Append, position: int) -> None:
         self.check(self.history_of(name).applied, name, command.name, position)
-        if isinstance(ledger := self.members[name].ledger, FirstProgram):
+        ledger = self.members[name].ledger
+        if isinstance(ledger, FirstProgram):
             self.counts[f"applied by release {ledger.number}"] += 1
             self.check(check_payments, name, ledger)
         if command.name < 0:
@@ -508,8 +525,10 @@ class SimulatedCluster:
     # --- what the network reports -----------------------------------------------------------------
 
     def _deliver(self, receiver: NodeId, sender: NodeId, payload: bytes) -> None:
-        member, rng = self.members[receiver], self._timers[receiver].rng
-        busy, seconds = rng.random() < self.profile.busy, rng.random() * 0.01
+        member = self.members[receiver]
+        rng = self._timers[receiver].rng
+        busy = rng.random() < self.profile.busy
+        seconds = rng.random() * 0.01
         if busy and self.events.active and self.events.occurs("busy"):
             self.pause(receiver, seconds)
         if member.undetected_clone:

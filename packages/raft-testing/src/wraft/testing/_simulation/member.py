@@ -14,8 +14,10 @@ from wraft.core._consensus.log import Restored
 from wraft.core._consensus.raft import Raft
 from wraft.core._driver.driver import Driver
 from wraft.core._driver.durable_queue import DurableQueue
+from wraft.core._driver.health import StateHealth
 from wraft.core._driver.proposals import Proposals
 from wraft.core._journal.records import restore
+from wraft.core._state_machine.hooks import Hooks
 from wraft.core._state_machine.sessions import MAX_CLIENTS, Outcome
 from wraft.core._state_machine.state_machine import StateMachine
 from wraft.core.errors import RaftError, StateFailed
@@ -164,7 +166,7 @@ class SimulatedMember:
     @property
     def ledger(self) -> Ledger:
         """The state of the release that applies the commands."""
-        return cast("Ledger", self._machine.program.state)
+        return cast("Ledger", self._machine.programs.active.state)
 
     @property
     def own_ledger(self) -> Ledger:
@@ -217,11 +219,16 @@ class SimulatedMember:
             offline = OfflineStorage(storage.load, storage.store, storage.drop_last)
             count_start(offline, restored, f"{self._rng.getrandbits(64):016x}")
         self.incarnation += 1
-        self._machine = StateMachine(self.program(), max_clients=self.max_clients)
-        self._machine.on_applied = partial(self._environment.applied, self.node_id)
+        self._machine = StateMachine(
+            self.program(),
+            hooks=Hooks(on_applied=partial(self._environment.applied, self.node_id)),
+            is_lazy=not self.config.is_page,
+            max_clients=self.max_clients,
+        )
+        health = StateHealth()
         raft = ObservedRaft(self.config, restored, rng=self._rng, now=self.clock.now())
         raft.environment = self._environment
-        self.queue = self._new_queue()
+        self.queue = self._new_queue(health)
         wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
         self.driver = PausableDriver(
             self.config,
@@ -229,6 +236,7 @@ class SimulatedMember:
             self._machine,
             self._new_proposals(),
             self.queue,
+            health=health,
             restored=restored,
             storage=_StorageOfIncarnation(self),
             send=partial(self._environment.send, self.node_id),
@@ -277,17 +285,18 @@ class SimulatedMember:
             client,
             first=self._rng.getrandbits(47),
             sender=self.node_id,
-            converter=self._machine.own.converter,
+            converter=self._machine.programs.own.converter,
         )
         proposals.environment = self._environment
         return proposals
 
-    def _new_queue(self) -> DurableQueue:
+    def _new_queue(self, health: StateHealth) -> DurableQueue:
         client = f"{self.node_id}.{self.incarnation}.queue"
         first = Random(client).getrandbits(47)
         queue = DurableQueue(
             self.queue_storage,
             self._machine,
+            health,
             self.config,
             client=client,
             first=first,
@@ -328,7 +337,7 @@ class SimulatedMember:
         """Propose to append ``name`` to the ledger. The member must be running."""
         assert self.driver is not None
         command = self.own_ledger.command(name)
-        data = self._machine.encode_command(command)
+        data = self._machine.codec.encode_command(command)
         try:
             self.driver.submit(data, self.config.propose_timeout, done)
         except StateFailed as error:
@@ -351,7 +360,7 @@ class SimulatedMember:
 
     def position(self, outcome: Outcome) -> int:
         """Decode the result of a command: its position in the ledger."""
-        return int(self._machine.decode_result(outcome))
+        return int(self._machine.codec.decode_outcome(outcome))
 
     def pause(self) -> None:
         if self.driver is not None:

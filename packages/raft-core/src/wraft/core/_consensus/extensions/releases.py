@@ -6,7 +6,7 @@ migrated a copy of its state. The leader switches when all members offer the sam
 then any of them can go back to its earlier program.
 
 Pages cannot be restarted in turn, so one offer suffices if it is from a member with
-``Config.switch_immediately``. If that is a learner, an older voter continues to lead on its behalf.
+``Config.is_page``. If that is a learner, an older voter continues to lead on its behalf.
 A cluster that began without a release never gets one, as nobody knows what code applied its log.
 
 A member may still receive an entry that it cannot apply, for example if it was started with an
@@ -49,7 +49,7 @@ def may_lead(raft: RaftState, member: NodeId) -> bool:
 def sees_able_member(raft: RaftState) -> bool:
     """Whether another member is connected that can apply all entries, and that needs a leader."""
     configuration = raft.configuration
-    serves_learners = configuration.keepers or raft.config.switch_immediately
+    serves_learners = configuration.keepers or raft.config.is_page
     return any(
         may_lead(raft, peer)
         for peer in configuration.replicas & raft.connected
@@ -141,5 +141,5 @@ def _newest(offers: dict[NodeId, Release]) -> Release | None:
 
 def _switches_immediately(raft: RaftState, member: NodeId) -> bool:
     if member == raft.node_id:
-        return raft.config.switch_immediately
+        return raft.config.is_page
     return raft.headers.get(member, NO_HEADER).switch_immediately

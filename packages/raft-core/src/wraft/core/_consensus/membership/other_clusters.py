@@ -43,7 +43,7 @@ def own_header(raft: RaftState) -> Header:
         raft.app,
         own_upgrade(raft),
         bool(raft.config.is_volatile),
-        raft.config.switch_immediately,
+        raft.config.is_page,
     )
 
 

@@ -69,7 +69,8 @@ class MemberRunner:
         self._connect = partial(Network, document, store.key, connect, connect_keepers)
         self._platform = platform if page.options.viewable else None
         self._evict = evict
-        missing, draw = page.options.missing_items, partial(document.draw, "old-version")
+        missing = page.options.missing_items
+        draw = partial(document.draw, "old-version")
         self._copies = Copies(document, store, page.make_state, missing, draw)
         self._copy_dialogs = CopyDialogs(document, self._copies)
         self._storage_loss: Exception | None = None
@@ -118,13 +119,16 @@ class MemberRunner:
 
     async def _assemble(self, member: str, *, bootstrap: bool) -> Presenter:
         """Make the node, and the parts below and above it."""
-        document, page, store = self._document, self._page, self.store
+        document = self._document
+        page = self._page
+        store = self.store
         priority = await voter_priority(document.window)
         identity = Identity(store)
         if bootstrap:
             await identity.ownership.create()
         network = self._connect()
-        transport, keepers = network.direct, network.keepers
+        transport = network.direct
+        keepers = network.keepers
         storage = store.open(member, on_lost=self._on_storage_lost)
         parts = [one for one in (transport if document.has_webrtc() else None, keepers) if one]
         for part in parts:
@@ -142,7 +146,7 @@ class MemberRunner:
             config=Config(
                 target_size=document.settings.target_size,
                 voter_priority=priority,
-                switch_immediately=True,
+                is_page=True,
                 thrifty_delay=0.025,
                 # A window that opens alone shows the entries up to its stored commit index. It may
                 # be killed, and a browser may drop what a page writes to disk while it closes.

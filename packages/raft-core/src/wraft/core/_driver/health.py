@@ -1,0 +1,44 @@
+"""Why a member's state cannot be used, although the member still stores entries and votes."""
+
+from msgspec import Struct
+
+from wraft.core._state_machine.state_machine import StateMachine
+from wraft.core._types import Index
+
+
+class Blocked(Struct, frozen=True):
+    """Why a member applies no more entries. Its state may contain part of the next one."""
+
+    message: str
+    entry: Index = 0
+    """The entry that failed if it has commands, which an operator can skip; otherwise 0."""
+    missing_release: int = 0
+    """The number of the cluster's release, if lacking it is the cause; otherwise 0."""
+
+
+class StateHealth(Struct):
+    """What the parts of a driver know to be wrong with the state. A leader's snapshot heals it."""
+
+    blocked: Blocked | None = None
+    replay_error: str | None = None
+    """How the replay differed from the recorded digest (``corruption``). Such a member continues to
+    apply entries, but gives nobody its results."""
+
+    @property
+    def error(self) -> str | None:
+        """The message of either fault, or None."""
+        return self.blocked.message if self.blocked else self.replay_error
+
+    @property
+    def missing_release(self) -> int:
+        """The number of the cluster's release if this member lacks it; otherwise 0."""
+        return self.blocked.missing_release if self.blocked else 0
+
+
+def active_version(machine: StateMachine, health: StateHealth) -> int:
+    """Return the number of the release that applies the cluster's commands, or a lower one."""
+    if health.missing_release:
+        return health.missing_release
+    programs = machine.programs
+    is_known = programs.release or machine.timeline.cluster or programs.own.release is None
+    return programs.active.version if is_known else 1
