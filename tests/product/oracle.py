@@ -40,10 +40,12 @@ class Row(NamedTuple):
 
 
 def rows_of(page: Element) -> list[Row]:
-    rows = []
     listing = page.find(".todo-list") or page.find(".slots")
-    for row in listing.all("<li") if listing else ():
-        mark = "done" * row.matches(".completed")
+    if listing is None:
+        return []
+    rows = []
+    for row in listing.all("<li"):
+        mark = "done" if row.matches(".completed") else ""
         if row.matches(".mine") or row.matches(".taken"):
             mark = row.text_of(".holder").removeprefix("Yours, as ")
         is_saved = not any(map(row.matches, (".pending", ".failed", ".waiting")))
@@ -129,6 +131,8 @@ class Oracle:
         """How often each documented limit has excused a loss."""
         self._facts: dict[str, _Fact] = {}
         self._predecessors: dict[str, str] = {}
+        self._merges = Counter[str]()
+        """How often each text was added from another version."""
         self._older_links: dict[int, set[int]] = {0: set()}
         self._lists: set[frozenset[str]] = set()
         """The items that people's pages have shown together, saved or not."""
@@ -158,6 +162,19 @@ class Oracle:
         for new, predecessor in self._predecessors.items():
             if predecessor == old and self._facts[new].author == person:
                 self.on_removed(new)
+
+    def on_merge(self, page: Element) -> None:
+        """Somebody has agreed to "Add what is missing?" on this page."""
+        question = page.text_of("question-text")
+        texts = set(re.findall(r"“(item\d+)”", question))
+        if re.search(r"and \d+ more", question):
+            texts |= self._facts.keys() - saved_facts(page)
+        self._merges.update(texts)
+
+    def _allowed_duplicates(self, text: str) -> int:
+        """Todo gives a merged item a new id if the two versions disagree about its title."""
+        was_edited = text in self._predecessors or text in self._predecessors.values()
+        return self._merges[text] if was_edited else 0
 
     def on_new_link(self, old: int, new: int) -> None:
         """Two successors of one link are peers: people may copy items from either to the other."""
@@ -204,7 +221,7 @@ class Oracle:
 
     def on_page(self, person: str, page: Element, link: int) -> None:
         for text, count in Counter(row.text for row in rows_of(page) if row.is_saved).items():
-            if count > 1:
+            if count > 1 + self._allowed_duplicates(text):
                 raise BrokenPromise("exactly once", f"{person} sees {text} {count} times")
         self._lists.add(frozenset(row.text for row in rows_of(page)))
         is_borrowed = "Possibly not the newest" in page.text_of("saving")
@@ -286,7 +303,9 @@ class Oracle:
     def check_outcome(self, page: Element) -> None:
         """Check the list on which everybody has ended up."""
         for text in sorted(self.deletions & saved_facts(page)):
-            raise BrokenPromise("nothing typed vanishes", f"{text} was never deleted")
+            # A deletion removes one row, so only duplicates may remain.
+            if sum(row.text == text for row in rows_of(page)) > self._allowed_duplicates(text):
+                raise BrokenPromise("nothing typed vanishes", f"{text} was never deleted")
         for text in sorted(self.still_wanted(self._facts) - saved_facts(page)):
             fact = self._facts[text]
             if fact.author == _BOT and not fact.was_saved:

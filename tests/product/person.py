@@ -119,6 +119,8 @@ class Person:
         question = page.text_of("question-title") if button.name == "confirm" else ""
         if button.text in {"Undo", "Add it"} or button.matches(".retry"):
             self._oracle.deletions.clear()
+        if button.text == "Add it":
+            self._oracle.on_merge(page)
         if question.startswith("Delete"):  # It has warned that this is permanent.
             self._oracle.on_version_deleted(self.name)
         is_alone = button.name == "make-link" and page.find("without-the-others")

@@ -433,7 +433,7 @@ def test_a_change_makes_only_its_own_row_again(ann: Page, ben: Page) -> None:
 def test_a_missing_item_that_two_people_add_appears_once(
     visit: Visit[TodoState], ann: Page, ben: Page
 ) -> None:
-    other = TodoState({"x": Todo("X"), "b": Todo("Y")}, "Shop")
+    other = TodoState({"x": Todo("X"), "y": Todo("Y")}, "Shop")
     ann.go_offline()
     for window in ann, ben:
         for _, command in list(missing_items(visit.state, other)):
@@ -452,23 +452,11 @@ def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState],
     assert (text, items(ann)) == ("X", "A B+ C X+")
 
 
-@pytest.fixture
-def variant(visit: Visit[TodoState], ann: Page) -> None:
-    """Add the item X from a version in which A was edited to that, and completed."""
+def test_a_pending_edit_that_another_version_has_added_leaves_both_items(
+    visit: Visit[TodoState], ann: Page
+) -> None:
     ((_, command),) = missing_items(visit.state, TodoState({"a": Todo("X", completed=True)}))
     assert command
     ann.room.propose(command)
-
-
-@pytest.mark.usefixtures("variant")
-def test_a_pending_edit_that_another_version_has_added_is_not_repeated(ann: Page) -> None:
     ann.room.propose(TodoState.retitle("a", "X", old="A"))
-    assert items(ann) == "A B+ C X+"
-
-
-@pytest.mark.usefixtures("variant")
-def test_editing_an_item_to_match_its_variant_leaves_one_and_can_be_undone(ann: Page) -> None:
-    edit(ann, "A", "X")
-    assert items(ann) == "B+ C X+"
-    ann.click("Undo")
-    assert items(ann) == "A B+ C X+"
+    assert items(ann) == "X B+ C X+"

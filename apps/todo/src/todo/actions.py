@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from todo import unsaved
-from todo.state import Todo, TodoState, has_variant, too_long, trim
+from todo.state import Todo, TodoState, too_long, trim
 from wraft.core import Call
 from wraft.web import Room
 from wraft.web import html as h
@@ -54,7 +54,8 @@ class Window:
 
 def add(room: Room[TodoState], title: str) -> None:
     """Add an item. A title that is too long stays in the input."""
-    window, added = room.local(Window), trim(title)
+    window = room.local(Window)
+    added = trim(title)
     window.typed = title if too_long(title) else ""
     if added and not window.typed:
         room.do.add(added)
@@ -105,17 +106,19 @@ def begin_edit(room: Room[TodoState], id: str) -> None:
 def save_edit(room: Room[TodoState]) -> None:
     """Save the text and end the editing, unless it is too long.
 
-    An empty text deletes the item, and so does the text of its variant from another version.
+    An empty text deletes the item.
     """
     window = room.local(Window)
     if window.edit is None or too_long(window.edit.text):
         return
-    id, old, title = window.edit.id, window.edit.old.title, trim(window.edit.text)
+    id = window.edit.id
+    old = window.edit.old.title
+    title = trim(window.edit.text)
     if title != old:
         if unsaved.forget(room, id):
             if title:
                 unsaved.retry(room, id, title)
-        elif title and not has_variant(room.optimistic_state.todos, id, title):
+        elif title:
             room.do.retitle(id, title, old)
             _offer_undo(room, f"Changed “{old}”.", [TodoState.retitle(id, old, title)])
         else:
@@ -159,7 +162,8 @@ def batches(todos: dict[str, Todo]) -> Iterator[dict[str, Todo]]:
         size += len(f"{id}{id}{todo.title}".encode()) + 64  # as in `restore`, the largest
         if size > BATCH_BYTES:
             yield batch
-            batch, size = {}, 0
+            batch = {}
+            size = 0
     if batch:
         yield batch
 
@@ -236,21 +240,22 @@ def allow_dragging(room: Room[TodoState], node: Any) -> None:
 
     def prepare(_event: Any) -> None:
         # The view adds groups of rows as the list grows. The page does not wait for the script.
-        for group in node.children if hasattr(js, "Sortable") else ():
-            if not js.Sortable.get(group):
-                js.Sortable.create(
-                    group,
-                    group="todos",
-                    animation=150,
-                    delay=LONG_PRESS,
-                    delayOnTouchOnly=True,
-                    emptyInsertThreshold=0,  # Otherwise a group that was removed attracts the row.
-                    filter="input, button",
-                    preventOnFilter=False,
-                    onChoose=on_choose,
-                    onStart=on_start,
-                    onEnd=on_end,
-                )
+        if hasattr(js, "Sortable"):
+            for group in node.children:
+                if not js.Sortable.get(group):
+                    js.Sortable.create(
+                        group,
+                        group="todos",
+                        animation=150,
+                        delay=LONG_PRESS,
+                        delayOnTouchOnly=True,
+                        emptyInsertThreshold=0,  # Otherwise a removed group attracts the row.
+                        filter="input, button",
+                        preventOnFilter=False,
+                        onChoose=on_choose,
+                        onStart=on_start,
+                        onEnd=on_end,
+                    )
 
     node.addEventListener("pointerdown", ffi.create_proxy(prepare), capture=True)
 

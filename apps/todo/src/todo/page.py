@@ -2,10 +2,11 @@
 
 from collections.abc import Iterator
 from functools import partial
+from secrets import token_hex
 
 from todo import actions, unsaved
 from todo.actions import Window
-from todo.state import CHANGED, MAX_NAME_LENGTH, Todo, TodoState, too_long, variant_id
+from todo.state import MAX_NAME_LENGTH, Todo, TodoState, too_long
 from todo.unsaved import Note
 from wraft.core import Call
 from wraft.web import App, Person, Room
@@ -62,7 +63,8 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
 def heading(name: str, room: Room[TodoState]) -> h.Element:
     """The name of the list as a button, or an input while the user changes it for everybody."""
     window = room.local(Window)
-    set_name, save = partial(setattr, window, "name"), partial(actions.rename, room)
+    set_name = partial(setattr, window, "name")
+    save = partial(actions.rename, room)
     if window.name is None:
         text = name or "todos"
         size = f"--length: {len(text)}"
@@ -126,7 +128,8 @@ def filtered(
     if room.route not in {"/active", "/completed"}:
         return todos
     edit = room.local(Window).edit
-    completed, kept = room.route == "/completed", {*notes, edit and edit.id}
+    completed = room.route == "/completed"
+    kept = {*notes, edit and edit.id}
     return {id: one for id, one in todos.items() if one.completed == completed or id in kept}
 
 
@@ -178,7 +181,8 @@ def row(  # noqa: PLR0917  (keywords would slow down a long list)
 ) -> h.Element:
     """One item. It has a note while it is unsaved, and a field while the user edits it."""
     failed = note is not None and bool(note.error)
-    edit, remove = partial(actions.begin_edit, room, id), partial(actions.remove, room, id)
+    edit = partial(actions.begin_edit, room, id)
+    remove = partial(actions.remove, room, id)
     up, down = partial(actions.move, room, id, -1), partial(actions.move, room, id, 1)
     toggle = h.input(
         class_="toggle",
@@ -216,8 +220,7 @@ def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
     """Show that an item is pending, or why its text was refused and what the user can do."""
     if not note.error:
         return "waiting…"
-    conflict = note.error.startswith(CHANGED)
-    retry, discard = ("Keep mine", "Keep theirs") if conflict else ("Try again", "Discard")
+    retry, discard = ("Keep mine", "Keep theirs") if note.conflict else ("Try again", "Discard")
     return (
         h.span(note.error),
         button(retry, class_="retry", on_click=partial(unsaved.retry, room, id, todo.title)),
@@ -291,7 +294,8 @@ def missing_items(
 ) -> Iterator[tuple[str, Call[TodoState, None] | None]]:
     """Return the name, items and ticks that only another version has, comparing items by title.
 
-    Every device derives the same id, so an item that two people add appears once.
+    An item keeps its id, so it appears once even if two people add it. If the list has that id
+    under another title, the item gets a new one: a rare duplicate is better than a lost text.
     """
     if other.name not in ("", state.name):  # The current name may be the newer one.
         yield f"Name: {other.name}", None if state.name else TodoState.rename(other.name)
@@ -299,9 +303,7 @@ def missing_items(
     completed = {todo.title for todo in state.todos.values() if todo.completed}
     for old_id, todo in other.todos.items():
         if todo.title not in ids:
-            id = old_id
-            while id in state.todos:
-                id = variant_id(id, todo.title)
+            id = token_hex(8) if old_id in state.todos else old_id
             yield todo.title, TodoState.restore({id: todo}, {})
         elif todo.completed and todo.title not in completed:
             yield f"✓ {todo.title}", TodoState.set_completed(ids[todo.title], completed=True)

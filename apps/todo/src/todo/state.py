@@ -1,7 +1,5 @@
 """The replicated list and its commands. Runs on any Python, in a page or not."""
 
-from zlib import crc32
-
 from msgspec import Struct
 
 from wraft.core import NEW_ID, Context, Refused, command
@@ -45,17 +43,14 @@ class TodoState(Struct):
 
     @command
     def retitle(self, context: Context, id: str, title: str, old: str | None = None) -> None:
-        """Change a title, unless it is no longer `old`. None: whatever it is.
-
-        It does nothing if the list already has the edited item from another version.
-        """
-        title, todo = _checked(title), self.todos.get(id)
+        """Change a title, unless it is no longer `old`. None: whatever it is."""
+        title = _checked(title)
+        todo = self.todos.get(id)
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        if not has_variant(self.todos, id, title):
-            self.todos[id] = Todo(title, todo.completed)
+        self.todos[id] = Todo(title, todo.completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -95,7 +90,8 @@ class TodoState(Struct):
         groups: dict[str | None, dict[str, Todo]] = {}
         for id, todo in todos.items():
             if id not in self.todos:
-                group = groups.setdefault(before[id] if before.get(id) in self.todos else None, {})
+                successor = before[id] if before.get(id) in self.todos else None
+                group = groups.setdefault(successor, {})
                 group[_checked_id(id)] = Todo(_checked(todo.title), todo.completed)
         last = groups.pop(None, {})
         if groups:  # Only this takes longer the longer the list is.
@@ -114,24 +110,13 @@ class TodoState(Struct):
         self.name = trim(name)
 
 
-def variant_id(id: str, title: str) -> str:
-    """Return the id under which to add an item that has this title in another version."""
-    return f"{crc32(f'{id} {title}'.encode()):08x}"
-
-
-def has_variant(todos: dict[str, Todo], id: str, title: str) -> bool:
-    """Return whether an item was added again from a version in which it has this title."""
-    variant = todos.get(variant_id(id, title))
-    return variant is not None and variant.title == title
-
-
 def trim(text: str) -> str:
     """Remove the blanks around a text."""
     return text.strip(_BLANKS)
 
 
 def too_long(title: str) -> str:
-    """Return a sentence if a title is too long, else ""."""
+    """Return an error message if a title is too long, else ""."""
     length = len(trim(title))
     if length <= MAX_TITLE_LENGTH:
         return ""
@@ -145,6 +130,8 @@ def _checked_id(id: str) -> str:
 
 
 def _checked(title: str) -> str:
-    if not trim(title) or too_long(title):
-        raise Refused(too_long(title) or "A title cannot be empty.")
+    if not trim(title):
+        raise Refused("A title cannot be empty.")
+    if error := too_long(title):
+        raise Refused(error)
     return trim(title)

@@ -10,6 +10,7 @@ from wraft.core import CommandFailed, OutcomeUnknown, RaftError
 from wraft.web import Room
 
 _REMOVE = type(TodoState.remove(""))
+_REMOVE_ALL = type(TodoState.remove_all({}))
 
 
 class Note(Struct, frozen=True):
@@ -18,6 +19,7 @@ class Note(Struct, frozen=True):
     pending: bool = False  # it has a pending change
     error: str = ""  # why its text was refused
     missing: bool = False  # the list does not have it
+    conflict: bool = False  # somebody else changed its text first
 
 
 def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], dict[str, Note]]:
@@ -29,7 +31,8 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
     waiting: set[str] = set()
     texts: dict[str, tuple[str, RaftError | None]] = {}
     for change in room.changes:
-        id, title = getattr(change.command, "id", ""), getattr(change.command, "title", None)
+        id = getattr(change.command, "id", "")
+        title = getattr(change.command, "title", None)
         if change.error is None:
             waiting.add(id)
         elif title is None or (id in saved and saved[id].title == title):
@@ -39,7 +42,8 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
             texts[id] = title, change.error
         elif title is not None or isinstance(change.command, _REMOVE):
             texts.pop(id, None)
-        elif change.command == TodoState.remove_all(seen := getattr(change.command, "seen", {})):
+        elif type(change.command) is _REMOVE_ALL:
+            seen = getattr(change.command, "seen", {})
             texts = {id: text for id, text in texts.items() if id not in seen}
     if "" in waiting:  # a command for many items
         waiting.update(id for id, todo in state.todos.items() if todo != saved.get(id))
@@ -48,7 +52,9 @@ def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], di
     for id, (title, error) in texts.items():
         theirs = todos.get(id, Todo(""))
         todos[id] = Todo(title, theirs.completed)
-        notes[id] = Note(id in waiting, _error(error, theirs), id not in saved)
+        conflict = isinstance(error, CommandFailed) and str(error) == CHANGED
+        message = f"{CHANGED} to “{theirs.title}”." if conflict else _describe(error)
+        notes[id] = Note(id in waiting, message, id not in saved, conflict)
     return todos, notes
 
 
@@ -63,12 +69,15 @@ def forget(room: Room[TodoState], id: str) -> bool:
 def retry(room: Room[TodoState], id: str, title: str) -> None:
     """Send a text instead of the refused ones, adding the item if the list lacks it."""
     forget(room, id)
-    (room.do.retitle if id in room.optimistic_state.todos else room.do.add)(id=id, title=title)
+    if id in room.optimistic_state.todos:
+        room.do.retitle(id, title)
+    else:
+        room.do.add(title, id)
 
 
-def _error(error: RaftError | None, theirs: Todo) -> str:
+def _describe(error: RaftError | None) -> str:
     if isinstance(error, CommandFailed):
-        return f"{CHANGED} to “{theirs.title}”." if str(error) == CHANGED else str(error)
+        return str(error)
     if isinstance(error, OutcomeUnknown):
         return "Perhaps not saved."
     return "Not saved: another device has an older version of this page." if error else ""

@@ -4,7 +4,6 @@
 # fmt: off
 # isort: skip_file
 # mypy: ignore-errors
-from zlib import crc32
 from msgspec import Struct
 from wraft.core import NEW_ID
 from wraft.core import Context
@@ -31,13 +30,13 @@ class TodoState(Struct):
 
     @command
     def retitle(self, context: Context, id: str, title: str, old: str | None=None) -> None:
-        title, todo = (_checked(title), self.todos.get(id))
+        title = _checked(title)
+        todo = self.todos.get(id)
         if todo is None:
             raise Refused(DELETED)
         if old is not None and todo.title not in {old, title}:
             raise Refused(CHANGED)
-        if not has_variant(self.todos, id, title):
-            self.todos[id] = Todo(title, todo.completed)
+        self.todos[id] = Todo(title, todo.completed)
 
     @command
     def set_completed(self, context: Context, id: str, completed: bool) -> None:
@@ -71,7 +70,8 @@ class TodoState(Struct):
         groups: dict[str | None, dict[str, Todo]] = {}
         for id, todo in todos.items():
             if id not in self.todos:
-                group = groups.setdefault(before[id] if before.get(id) in self.todos else None, {})
+                successor = before[id] if before.get(id) in self.todos else None
+                group = groups.setdefault(successor, {})
                 group[_checked_id(id)] = Todo(_checked(todo.title), todo.completed)
         last = groups.pop(None, {})
         if groups:
@@ -88,13 +88,6 @@ class TodoState(Struct):
             raise Refused(f'A name has at most {MAX_NAME_LENGTH} characters.')
         self.name = trim(name)
 
-def variant_id(id: str, title: str) -> str:
-    return f"{crc32(f'{id} {title}'.encode()):08x}"
-
-def has_variant(todos: dict[str, Todo], id: str, title: str) -> bool:
-    variant = todos.get(variant_id(id, title))
-    return variant is not None and variant.title == title
-
 def trim(text: str) -> str:
     return text.strip(_BLANKS)
 
@@ -110,6 +103,8 @@ def _checked_id(id: str) -> str:
     return id
 
 def _checked(title: str) -> str:
-    if not trim(title) or too_long(title):
-        raise Refused(too_long(title) or 'A title cannot be empty.')
+    if not trim(title):
+        raise Refused('A title cannot be empty.')
+    if (error := too_long(title)):
+        raise Refused(error)
     return trim(title)
